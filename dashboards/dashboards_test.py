@@ -31,6 +31,7 @@ stop: {duration: 1s}
 """
 # Later than the five minutes for which Prometheus returns the last sample of a series.
 MINUTES_LATER = 6 * 60
+HIGHEST_TPS = "Highest TPS of the rows that passed"
 
 
 def setUpModule():
@@ -43,6 +44,10 @@ def read(file):
 
 def panel_of(dashboard, title):
     return next(panel for panel in dashboard["panels"] if panel["title"] == title)
+
+
+def all_panels(kind):
+    return [panel for name in NAMES for panel in load(name)["panels"] if panel["type"] == kind]
 
 
 def good_results(name, start, grade):
@@ -132,6 +137,77 @@ class Quick(Case):
                 self.assertLessEqual(panel["gridPos"]["x"] + panel["gridPos"]["w"], 24,
                                      panel["title"])
 
+    def test_each_dashboard_opens_with_its_answer_in_the_largest_type(self):
+        for name in NAMES:
+            first, *others = load(name)["panels"]
+            self.assertIn(first["title"], ("Verdict", "Answer"))
+            self.assertNotIn("valueSize", first["options"]["text"])
+            for panel in (panel for panel in others if panel["type"] == "stat"):
+                self.assertLessEqual(panel["options"]["text"]["valueSize"], 28, panel["title"])
+
+    def test_the_results_in_tables_fit_a_screen_of_1600_pixels(self):
+        for panel in all_panels("table"):
+            widths = {o["matcher"]["options"]: p["value"] for o in panel["fieldConfig"]["overrides"]
+                      for p in o["properties"] if p["id"] == "custom.minWidth"}
+            organized = panel["transformations"][1]["options"]
+            columns = [organized["renameByName"].get(c, c) for c in organized["indexByName"]]
+            if columns[-1] in ("run", "session"):
+                columns.pop()
+            self.assertLessEqual(sum(widths[column] for column in columns),
+                                 1576 * panel["gridPos"]["w"] / 24 - 26, panel["title"])
+
+    def test_no_graph_has_a_line_for_each_run(self):
+        for panel in all_panels("timeseries"):
+            for target in panel["targets"]:
+                labels = re.match(r"(?:max|min) by \((.*?)\)", target["expr"])[1]
+                self.assertNotIn("scenario", labels, panel["title"])
+                self.assertTrue("lock" not in labels or len(panel["targets"]) == 1, panel["title"])
+
+    def test_labels_use_the_common_vocabulary(self):
+        for name in NAMES:
+            text = json.dumps(load(name))
+            for label in re.findall(r'"(?:title|text|legendFormat|Value #.)": "(.*?)"', text):
+                self.assertNotRegex(label, "(?i)throughput|response|acquire|unclear|^success$")
+
+    def test_the_worst_row_is_first_and_never_the_winner(self):
+        self.monitor("push")
+        text = ""
+        for name, grade, tps, p99 in (("good", 0, 207328, 0.001), ("worst", 4, 300000, "+Inf")):
+            results = good_results(name, 1, grade)
+            row = re.search(r"row_grade{(.*)}", results)[1]
+            text += (f'{results}lockmark_row_figure{{{row},figure="tps"}} {tps}\n'
+                     f'lockmark_row_figure{{{row},figure="p99"}} {p99}\n')
+        self.prometheus.push("all", text)
+        view = self.view("comparison")
+        self.assertEqual([(row["row"].text, row["p99"].text) for row in view["Scenario: s"]],
+                         [("worst", "not granted"), ("good", "1 ms")])
+        self.assertEqual(view[HIGHEST_TPS].only().text, "207,328")
+
+    def test_a_violation_of_two_kinds_counts_once(self):
+        self.monitor("push")
+        self.prometheus.push("all", "".join(
+            f'lockmark_violations_total{{lock="l",topology="t",kind="{kind}"}} {count}\n'
+            for kind, count in (("certain", 5), ("lost_update", 2))))
+        self.assertEqual(self.view("safety")["Violations"].only().text, "5")
+
+    def test_a_large_change_is_a_factor(self):
+        self.monitor("push")
+        for start, (worsening, text) in enumerate([(0.12, "12.0 % worse"),
+                                                   (104.8, "105.8 times worse")]):
+            labels = f'{{session="s{start}",metric="my_read.acquire_p99"}}'
+            self.prometheus.push("all", good_results(f"s{start}", start, 4)
+                                 + f"lockmark_gate_metric_verdict{labels} 4\n"
+                                 + f"lockmark_gate_worsening_ratio{labels} {worsening}\n")
+            self.assertEqual(self.view("gate")["Worst change"].named()["my_read.p99"].text, text)
+
+    def test_failed_attempts_are_a_mark_and_not_a_latency(self):
+        self.monitor("scrape")
+        self.lockmark("run small.yaml --on memory: --set hold=50ms --set wait=5ms --duration 6s",
+                      "run")
+        shown = self.view("live")["Latency"].named()
+        self.assertEqual(shown["not granted"].color, "red")
+        self.assertLess(max(cell.value for cell in shown.values()), 60)
+
     def test_queries_use_only_documented_metrics(self):
         def metrics_in(*files):
             text = "".join(file.read_text() for file in files)
@@ -165,9 +241,9 @@ class Quick(Case):
                       "--scenarios small.yaml", "table")
         view = self.view("comparison", MINUTES_LATER)
         self.check_table(view, "table")
-        self.assertEqual((len(view["Locks side by side"]), len(view["Finished runs"])), (2, 4))
-        for title, color in (("Throughput: small.yaml", "blue"), ("Success", "green")):
-            self.assertEqual({cell.color for cell in view[title].named().values()}, {color})
+        self.assertEqual((len(view["Scenario: small.yaml"]), len(view["Finished runs"])), (2, 4))
+        for column, color in (("TPS", "blue"), ("success rate", "green")):
+            self.assertEqual({row[column].color for row in view["Scenario: small.yaml"]}, {color})
 
         runs = self.runs("table")
         live = self.view("live", MINUTES_LATER)
@@ -191,9 +267,9 @@ class Quick(Case):
         def replace(old, new):
             return lambda panel: panel.update(json.loads(json.dumps(panel).replace(old, new)))
 
-        for title, change in [("Throughput: $scenario", replace("max by (session, row)",
-                                                                "2 * max by (session, row)")),
-                              ("Response p50: $scenario", replace('"unit": "s"', '"unit": "ms"'))]:
+        title = "Scenario: $scenario"
+        for change in (replace(r'figure=\"tps', r'figure=\"commands'),
+                       replace('"value": "s"', '"value": "ms"')):
             with self.assertRaisesRegex(AssertionError, "but the dashboard shows"):
                 self.check_table(broken(title, change), "table")
 
@@ -202,7 +278,7 @@ class Quick(Case):
             replace('"percentunit"', '"percentage"')(panel)
             del panel["transformations"][0]
 
-        found = " ".join(broken("Locks side by side", three_mistakes).problems)
+        found = " ".join(broken(title, three_mistakes).problems)
         for problem in ("no color scheme", "unknown unit percentage", "not merged"):
             self.assertIn(problem, found)
 
@@ -236,10 +312,11 @@ class Quick(Case):
     def test_a_missed_limit_is_red_although_the_lock_held(self):
         self.monitor("push")
         self.lockmark("run small.yaml --on local:redis --require errors>0", "run")
-        (row,) = self.view("comparison")["Locks side by side"]
+        comparison = self.view("comparison")
+        (row,) = agreement.compared_rows(comparison).values()
         self.assertEqual((row["verdict"].text, row["verdict"].color), ("held", "text"))
         for cell in (row["command's grade"], self.view("live")["Verdict"].only(),
-                     self.view("safety")["Verdict"].only()):
+                     self.view("safety")["Verdict"].only(), comparison["Verdict"].only()):
             agreement.check_grade(cell, "fail")
 
     def test_a_good_verdict_is_green_only_with_grade_0(self):
@@ -255,13 +332,16 @@ class Quick(Case):
             name, is_old = f"s{grade}", grade is None
             comparison, live, safety = (self.view(dashboard, lock=name)
                                         for dashboard in ("comparison", "live", "safety"))
-            (row,), (run,) = comparison["Locks side by side"], safety["Finished runs"]
-            (study,) = self.view("capacity", lock=name)["Capacity"]
+            (row,), (run,) = agreement.compared_rows(comparison).values(), safety["Finished runs"]
+            capacity = self.view("capacity", lock=name)
+            (study,) = capacity["Capacity"]
             gate = self.view("gate", gate_session=name)
             for cell, text in [
                     (row["grade"], word), (row["command's grade"], word), (run["grade"], word),
                     (live["Commands"][0]["grade"], word),
                     (live["Verdict"].only(), "no violation observed" if is_old else word),
+                    (comparison["Verdict"].only(), "no violation observed" if is_old else word),
+                    (capacity["Answer"].only(), answer),
                     (study["answer"], answer), (study["command's grade"], word),
                     (gate["Verdict"].only(), "PASS" if is_old else word),
                     (gate["All gates"].by("session")[name]["verdict"], "PASS" if is_old else word)]:
@@ -286,7 +366,7 @@ class Quick(Case):
         for name in ("gate", "live", "safety"):
             agreement.check_grade(self.view(name)["Verdict"].only(), "undecided")
         self.assertEqual([row["verdict"].text for row in self.view("gate")["All gates"]],
-                         ["UNDECIDED", "PASS"])
+                         ["PASS", "UNDECIDED"])
 
     def test_a_pushed_gate(self):
         self.monitor("push")
@@ -303,9 +383,10 @@ class Extended(Case):
                       "table")
         view = self.view("comparison", MINUTES_LATER)
         self.check_table(view, "table")
-        self.assertEqual(view.empty(), set())
+        passed = {"pass", "qualified"} & {r["grade"] for r in read(self.path / "table/table.json")}
+        self.assertEqual(view.empty(), set() if passed else {HIGHEST_TPS})
         only = self.view("comparison", lock="redis/lua", scenario="peak")
-        self.assertEqual(list(only["Locks side by side"].by("row")), ["redis/lua peak on redis"])
+        self.assertEqual(list(agreement.compared_rows(only)), ["redis/lua peak on redis"])
 
     def test_a_scraped_and_a_pushed_capacity_search(self):
         self.monitor("scrape")
@@ -315,8 +396,10 @@ class Extended(Case):
         self.export = ["--push", self.prometheus.gateway]
         self.lockmark(f"{search} 5000/s --locks redis/lua,redis/redisson", "second")
         view = self.view("capacity", MINUTES_LATER)
-        self.assertEqual((view.empty(), len(view["Capacity"])), (set(), 2))
         both, one = (read(self.path / out / "capacity.json") for out in ("second", "first"))
+        is_confirmed = any(study["highest_rate_per_s"] for study in both["studies"])
+        self.assertEqual((view.empty(), len(view["Capacity"])),
+                         (set() if is_confirmed else {"Confirmed TPS"}, 2))
         for study in both["studies"]:
             agreement.check_study(view, study, 0.9, both["conclusion"]["grade"])
         agreement.check_study(self.view("capacity", capacity_session=first), one, 0.9,
@@ -329,7 +412,7 @@ class Extended(Case):
         self.lockmark(f"{gate} lock=redis/redisson --set keys=own", "second")
         view = self.view("gate", MINUTES_LATER)
         agreement.check_gate(view, read(*self.path.glob("second/*/gate.json")))
-        self.assertEqual((view.empty(), len(view["All gates"])), (set(), 2))
+        self.assertEqual((view.empty() - {"Worst change"}, len(view["All gates"])), (set(), 2))
         agreement.check_gate(self.view("gate", gate_session=first),
                              read(*self.path.glob("first/*/gate.json")))
 
@@ -341,17 +424,16 @@ class Extended(Case):
         (run,) = self.runs("run").values()
         agreement.check_latest_run(live, run)
         # Clients with their own keys do not hand a lock over.
-        self.assertLessEqual(live.empty(), {"Throughput now", "Hand-off to another client",
+        self.assertLessEqual(live.empty(), {"TPS now", "Hand-off to another client",
                                             "Hand-off", "Fairness"})
-        name = "redis/lua on redis, small"
-        self.assertAlmostEqual(live["Client traffic per grant"].named()[f"commands: {name}"].value,
+        name = "redis/lua on redis"
+        self.assertAlmostEqual(live["Client traffic per grant"].named()["commands"].value,
                                run["cost_per_acquire"]["client_commands_per_grant"], delta=0.6)
-        self.assertAlmostEqual(live["Offered and achieved load"].named()[f"granted: {name}"].value,
-                               run["tps"], delta=50)
+        self.assertAlmostEqual(live["TPS by lock"].named()[name].value, run["tps"], delta=50)
         (start,) = self.prometheus.query("max_over_time(lockmark_run_start_timestamp_seconds[1h])")
         midway = View(load("live"), self.prometheus, float(start["value"][1]) + 12)
         self.assertEqual(midway["Phase"].only().text, "measuring")
-        self.assertAlmostEqual(midway["Throughput now"].only().value, run["tps"], delta=50)
+        self.assertAlmostEqual(midway["TPS now"].only().value, run["tps"], delta=50)
         for rule in re.findall(r"- record: (\S+)", (CONFIGURATION / "rules.yml").read_text()):
             self.assertTrue(self.prometheus.query(f"last_over_time({rule}[1h])"), rule)
 
@@ -367,7 +449,7 @@ class Extended(Case):
         self.assertEqual(safety.empty(), {"Violations by kind"})
         self.assertTrue(safety.annotations["fault"] and safety.annotations["start of a run"])
         self.assertFalse(safety.annotations["violation"])
-        self.assertLessEqual(self.view("live").empty(), {"Throughput now"})
+        self.assertLessEqual(self.view("live").empty(), {"TPS now"})
 
 
 if __name__ == "__main__":

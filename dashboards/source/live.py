@@ -1,15 +1,17 @@
 """live.json: the latest run, and graphs of all runs over time."""
 
 import styles
+from grafana_foundation_sdk.builders import stat
 from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, run_events
-from panels import (Column, Query, bars, distribution, instant, lines, listing, number, over_time,
-                    states)
-from promql import (RUN, RUN_NAME, command_grade, last, last_in_range, named, of_latest_run,
-                    per_run, per_second, quantile, rate, series, while_measuring, without_warm_up)
+from panels import (Column, Query, bars, distribution, instant, lines, listing, log_lines, number,
+                    over_time, properties, shares, states)
+from promql import (LOCK_NAME, RUN, RUN_NAME, command_grade, in_progress, last, last_in_range,
+                    of_latest_run, per_run, per_second, quantile, rate, renamed, series,
+                    while_measuring, without_warm_up)
 from runs import commands, finished_runs, run_filters, verdict
-from styles import BLUE, PLAIN, YELLOW, Style
+from styles import BLUE, PLAIN, RED, YELLOW, Style
 
 ACQUIRE = "lockmark_acquire_duration_seconds_bucket"
 HANDOFF = "lockmark_handoff_duration_seconds_bucket"
@@ -19,6 +21,8 @@ PHASE = Style(words={0: ("warming up", PLAIN), 1: ("measuring", BLUE), 2: ("drai
                      3: ("ended", PLAIN)})
 PHASES = {"measuring": 1, "draining": 2, "ended": 3}
 VALIDITIES = {"pending": -1, "valid": 0, "bound": 1, "invalid": 2}
+WAIT_PARTS = {"queued": "queued for a client", "held": "behind a holder",
+              "releasing": "behind a release", "free": "with the key free"}
 
 
 def coded(terms: dict[str, int]) -> str:
@@ -37,7 +41,7 @@ def command() -> list[Item]:
 
     state = Style(words={0: ("unfinished", YELLOW), 1: ("finished", PLAIN)})
     return [
-        verdict().span(12).height(5),
+        verdict().span(11).height(7),
         listing("Commands", "Each lockmark command in the time range. Its grade includes its "
                 "limits. A run has failed if it had a safety violation or was stuck.",
                 ["command", "session"], [
@@ -46,12 +50,12 @@ def command() -> list[Item]:
                     Column("runs", styles.COUNT, total("lockmark_finished_runs_total")),
                     Column("failed runs", styles.VIOLATIONS,
                            total('lockmark_finished_runs_total{verdict=~"stuck|not_held"}'))],
-                sort_by=["session"]).span(12).height(5),
+                sort_by=["-grade", "-session"]).span(13).height(7),
     ]
 
 
 def latest_run() -> list[Item]:
-    def latest(title: str, description: str, style: Style, expression: str) -> Item:
+    def latest(title: str, description: str, style: Style, expression: str) -> stat.Panel:
         return number(title, description, style, instant(of_latest_run(expression), RUN_NAME))
 
     window = per_run(last("lockmark_run_window_seconds"))
@@ -64,22 +68,24 @@ def latest_run() -> list[Item]:
                 ["run", "lock", "topology", "scenario", "workload", "target", "status", "instance"],
                 [Column("measured for", styles.SECONDS, described)], sort_by=[]).height(4),
         latest("Phase", "Current phase of the run.", PHASE, coded(
-            {last("lockmark_run_phase", f'phase="{p}"'): code for p, code in PHASES.items()})),
+            {last("lockmark_run_phase", f'phase="{p}"'): code for p, code in PHASES.items()}),
+        ).span(3),
         latest("Validity", "Whether the measurement is valid. Do not use INVALID results.",
                styles.VALIDITY, coded({last("lockmark_run_validity", f'verdict="{v}"'): code
-                                       for v, code in VALIDITIES.items()})),
-        latest("Throughput now", "Grants per second over the last few seconds, while the run is "
-               "measuring.", styles.RATE, per_second("lockmark_grants_total")),
-        latest("Throughput mean", "Grants per second over the whole measurement window. For "
+                                       for v, code in VALIDITIES.items()})).span(7),
+        latest("TPS now", "Grants per second over the last few seconds, while the run is "
+               "measuring.", styles.RATE, per_second("lockmark_grants_total"),
+               ).span(3).no_value("-"),
+        latest("TPS", "Grants per second over the whole measurement window. For "
                "optimistic locks, this counts commits.", styles.RATE,
-               f"{per_run(last('lockmark_grants_total'))} / ({window} > 0)"),
-        latest("Success", "Share of all due attempts that acquired the lock since the measurement "
-               "started.", styles.SUCCESS,
+               f"{per_run(last('lockmark_grants_total'))} / ({window} > 0)").span(3),
+        latest("Success rate", "Share of all due attempts that acquired the lock since the "
+               "measurement started.", styles.SUCCESS,
                success(last("lockmark_attempts_total", GRANTED), last("lockmark_attempts_total"),
-                       last("lockmark_dropped_total"))),
-        latest("Response p99", "Time from the scheduled start of an attempt to its grant, since "
+                       last("lockmark_dropped_total"))).span(3),
+        latest("p99 latency", "Time from the scheduled start of an attempt to its grant, since "
                "the measurement started. It is estimated from histogram buckets.",
-               styles.HISTOGRAM_LATENCY, quantile(0.99, last(ACQUIRE, RESPONSE))),
+               styles.HISTOGRAM_LATENCY, quantile(0.99, last(ACQUIRE, RESPONSE))).span(5),
     ]
 
 
@@ -87,24 +93,61 @@ def load() -> list[Item]:
     attempts = "lockmark_attempts_total"
     return [
         Row("Load"),
-        lines("Offered and achieved load", "The offered load is the job's target rate, or 0 for a "
-              "closed loop. Scheduled attempts are dropped if the backlog is full.", "suffix:/s",
-              over_time(while_measuring(series("lockmark_offered_per_second")), named("offered")),
-              over_time(per_second("lockmark_grants_total"), named("granted")),
-              over_time(per_second("lockmark_dropped_total"), named("dropped"))),
-        lines("Attempts by outcome", "Finished attempts per second. An attempt is in doubt if the "
-              "client cannot know whether it acquired the lock.", "suffix:/s",
-              over_time(f"({per_second(attempts, by=('outcome',))}) > 0", named("{{outcome}}"))),
-        lines("Success rate", "Share of all due attempts that acquired the lock, over the last few "
-              "seconds.", "percentunit",
+        log_lines("TPS by lock", "Grants per second. This graph also shows which lock ran at what "
+                  "time.", "locale", over_time(per_second("lockmark_grants_total"), LOCK_NAME),
+                  ).span(24),
+        log_lines("Attempts per second", "Finished attempts by outcome, and the rate that an open "
+                  "loop offered. Attempts are dropped if the backlog is full, and in doubt if the "
+                  "client cannot know whether it acquired the lock.", "locale",
+                  over_time(f"({per_second(attempts, by=('outcome',))}) > 0", "{{outcome}}"),
+                  over_time(f"({per_second('lockmark_dropped_total')}) > 0", "dropped"),
+                  over_time(while_measuring(f"{series('lockmark_offered_per_second')} > 0"),
+                            "offered")).span(12),
+        lines("Success rate over time", "Share of all due attempts that acquired the lock, over "
+              "the last few seconds.", "percentunit",
               over_time(success(rate(attempts, GRANTED), rate(attempts),
-                                rate("lockmark_dropped_total")), RUN_NAME)).max(1),
+                                rate("lockmark_dropped_total")), "success rate", "min"),
+              ).max(1).span(12),
     ]
 
 
 def percentiles(buckets: str, name: str, *by: str) -> list[Query]:
-    return [over_time(quantile(q, buckets, *by), named(f"{name} {label}"))
+    return [over_time(quantile(q, buckets, *by), f"{name} {label}")
             for q, label in ((0.5, "p50"), (0.99, "p99"))]
+
+
+def latency_over_time() -> Item:
+    """A percentile among failed attempts is 60 s. It becomes a mark that has its own axis."""
+    response = rate(ACQUIRE, RESPONSE)
+    times = {"p50": quantile(0.5, response), "p99": quantile(0.99, response),
+             "p99.9": quantile(0.999, response),
+             "service p99": quantile(0.99, rate(ACQUIRE, 'phase="service"'))}
+    mark = Style(color=RED, words={1: ("yes", RED)}).properties() + properties({
+        "min": 0, "max": 1.02, "custom.axisPlacement": "hidden", "custom.drawStyle": "points",
+        "custom.pointSize": 6, "custom.scaleDistribution": {"type": "linear"}})
+    return log_lines(
+        "Latency", "Time from the scheduled start of an attempt to its grant, estimated from "
+        "histogram buckets. Service time starts at the first request. A red mark replaces the "
+        "percentiles that fall among attempts that were not granted within a minute.", "s",
+        *(over_time(f"{time} < 60", name) for name, time in times.items()),
+        over_time(f"sgn({times['p99.9']} == 60)", "not granted"),
+    ).override_by_query("E", mark).span(12).height(9)
+
+
+def wait_profile() -> list[Item]:
+    def share(seconds: str) -> str:
+        parts = f"sum by (part) ({seconds}) / on () group_left () (sum({seconds}) > 0)"
+        return renamed(parts, "part", WAIT_PARTS)
+
+    waits = "lockmark_wait_seconds_total"
+    description = ("Shares of the total latency. An attempt is queued for a client or connection, "
+                   "waits behind a holder or a release, or waits although its key is free.")
+    return [
+        bars("Wait profile of the latest run", description, styles.SHARE,
+             f"sort_desc({share(of_latest_run(last(waits)))})", "part").max(1).span(12).height(7),
+        shares("Wait profile over time", description,
+               over_time(share(in_progress(rate(waits))), "{{part}}")).span(12).height(7),
+    ]
 
 
 def bucket_counts(histogram: str, matcher: str) -> str:
@@ -117,26 +160,22 @@ def bucket_counts(histogram: str, matcher: str) -> str:
 def latency() -> list[Item]:
     return [
         Row("Latency"),
-        distribution("Response time", "Distribution of the time from the scheduled start of an "
-                     "attempt to its grant. The top row (+Inf) counts attempts that were not "
-                     "granted.", bucket_counts(ACQUIRE, RESPONSE)),
-        lines("Response and service time", "Response time is measured from the scheduled start of "
-              "an attempt, and service time from its first request. Percentiles are estimated "
-              "from histogram buckets. A value of 1 min means that the attempt at that percentile "
-              "was not granted.", "s",
-              *percentiles(rate(ACQUIRE), "{{phase}}", "phase"),
-              over_time(quantile(0.999, rate(ACQUIRE, RESPONSE)), named("response p99.9")),
-              ).span(12).height(9),
+        distribution("Latency distribution", "Time from the scheduled start of an attempt to its "
+                     "grant. The top row (+Inf) counts attempts that were not granted.",
+                     bucket_counts(ACQUIRE, RESPONSE)),
+        latency_over_time(),
+        *wait_profile(),
         distribution("Hand-off to another client", "Time from sending a release until another "
-                     "client acquires the same key.", bucket_counts(HANDOFF, 'kind="transfer"')),
-        lines("Hand-off", "Time from a release to the next grant, either to another client "
-              "(transfer) or to the same client (self_reacquire).", "s",
-              *percentiles(rate(HANDOFF), "{{kind}}", "kind")).span(6).height(9),
-        lines("Hold and release", "Hold time runs from the grant until the release is sent. "
-              "Release time runs from then until the reply arrives.", "s",
-              *percentiles(rate("lockmark_hold_duration_seconds_bucket"), "hold"),
-              *percentiles(rate("lockmark_release_duration_seconds_bucket"), "release"),
-              ).span(6).height(9),
+                     "client acquires the same key.", bucket_counts(HANDOFF, 'kind="transfer"'),
+                     ).span(8).height(8),
+        log_lines("Hand-off", "Time from a release to the next grant, either to another client or "
+                  "to the same client.", "s",
+                  *percentiles(rate(HANDOFF, 'kind="transfer"'), "hand-off"),
+                  *percentiles(rate(HANDOFF, 'kind="self_reacquire"'), "same client")),
+        log_lines("Hold and release", "Hold time runs from the grant until the release is sent. "
+                  "Release time runs from then until the reply arrives.", "s",
+                  *percentiles(rate("lockmark_hold_duration_seconds_bucket"), "hold"),
+                  *percentiles(rate("lockmark_release_duration_seconds_bucket"), "release")),
     ]
 
 
@@ -146,18 +185,14 @@ def contention() -> list[Item]:
     return [
         Row("Contention"),
         lines("Holders and waiters", "Number of clients that hold a lock or are waiting for one. "
-              "'In flight' is the sum of both.", "short",
-              *(over_time(while_measuring(series(metric)), named(name))
+              "'In flight' is the sum of both.", "locale",
+              *(over_time(while_measuring(series(metric)), name)
                 for name, metric in clients.items())),
-        lines("Wait profile", "Mean number of attempts that are queued for a client or connection, "
-              "wait for a holder or a release, or wait although their key is free.", "short",
-              over_time(per_second("lockmark_wait_seconds_total", by=("part",)),
-                        named("{{part}}"))),
         lines("Fairness", "Jain's index of grants per client over short windows. It is 1 if all N "
               "clients get equal shares, and 1/N if one client gets every grant.", "none",
-              over_time(f"{series('lockmark_fairness_ratio')} >= 0", RUN_NAME)).max(1),
+              over_time(f"{series('lockmark_fairness_ratio')} >= 0", "fairness", "min")).max(1),
         lines("Longest time without a grant", "Longest gap between grants since the measurement "
-              "started.", "s", over_time(series("lockmark_longest_gap_seconds"), RUN_NAME)),
+              "started.", "s", over_time(series("lockmark_longest_gap_seconds"), "longest gap")),
     ]
 
 
@@ -165,12 +200,15 @@ def validity() -> list[Item]:
     phase = coded({series("lockmark_run_phase", f'phase="{p}"'): c for p, c in PHASES.items()})
     return [
         Row("Measurement validity"),
-        lines("Send lag", "Delay in starting attempts. Timer lag is caused by the load generator. "
-              "Queue lag means that all clients were busy because the lock could not keep up.",
-              "s", *percentiles(rate("lockmark_send_lag_seconds_bucket"), "{{cause}}", "cause")),
-        lines("Event loop lag", "Wake-up delay of the load threads. It grows when the machine is "
-              "short of CPU.", "s", *percentiles(rate("lockmark_loop_lag_seconds_bucket"), "lag")),
-        states("Phases", "Phase of each run.", PHASE, over_time(phase, RUN_NAME)),
+        log_lines("Send lag", "Delay in starting attempts. Timer lag is caused by the load "
+                  "generator. Queue lag means that all clients were busy because the lock could "
+                  "not keep up.", "s",
+                  *percentiles(rate("lockmark_send_lag_seconds_bucket"), "{{cause}}", "cause")),
+        log_lines("Event loop lag", "Wake-up delay of the load threads. It grows when the machine "
+                  "is short of CPU.", "s",
+                  *percentiles(rate("lockmark_loop_lag_seconds_bucket"), "lag")),
+        states("Phases", "Phase of the run of each process.", PHASE,
+               over_time(phase, "{{instance}}")),
     ]
 
 
@@ -185,13 +223,13 @@ def cost() -> list[Item]:
     build_info = last_in_range('lockmark_build_info{instance=~"$instance"}')
     return [
         Row("Cost per grant"),
-        lines("Client traffic per grant", "Commands, round trips, wake-ups of waiting clients and "
-              "acquire calls (tries) per grant, over the last few seconds. The first seconds of a "
-              "run are left out, because their counters include the warm-up.", "short",
-              *(over_time(without_warm_up(f"{per_run(rate(metric))} / ({grants} > 0)"), named(name))
-                for name, metric in traffic.items())),
-        lines("Network traffic", "Bytes sent and received by all clients.", "Bps",
-              over_time(without_warm_up(network), named("{{direction}}"))),
+        log_lines("Client traffic per grant", "Commands, round trips, wake-ups of waiting clients "
+                  "and acquire calls (tries) per grant. The first seconds of a run are left out, "
+                  "because their counters include the warm-up.", "locale",
+                  *(over_time(without_warm_up(f"{per_run(rate(metric))} / ({grants} > 0)"), name)
+                    for name, metric in traffic.items())),
+        log_lines("Network traffic", "Bytes sent and received by all clients.", "Bps",
+                  over_time(without_warm_up(network), "{{direction}}")),
         bars("Server commands of the latest run", "Share of each command in the server's count, "
              "including commands inside scripts. It is refreshed every five seconds.",
              styles.SHARE, f"sort_desc({of_latest_run(share)})", "command").height(8),

@@ -8,11 +8,7 @@ FILTER = 'lock=~"$lock", topology=~"$topology", scenario=~"$scenario", instance=
 # The labels that tell simultaneous runs apart.
 RUN = "job, instance, lock, topology, scenario"
 RUN_NAME = "{{lock}} on {{topology}}, {{scenario}}"
-
-
-def named(what: str) -> str:
-    """A legend for one of several series of a run."""
-    return f"{what}: {RUN_NAME}"
+LOCK_NAME = "{{lock}} on {{topology}}"
 
 
 def series(metric: str, *matchers: str) -> str:
@@ -93,6 +89,13 @@ def without_warm_up(expression: str) -> str:
 def quantile(q: float, buckets: str, *by: str) -> str:
     """The comparison removes the NaN of an empty histogram."""
     return f"histogram_quantile({q}, {per_run(buckets, 'le', *by)}) >= 0"
+
+
+def renamed(expression: str, label: str, names: dict[str, str]) -> str:
+    """Replaces the values of a label. The keys of `names` are regular expressions."""
+    for old, new in names.items():
+        expression = f'label_replace({expression}, "{label}", "{new}", "{label}", "{old}")'
+    return expression
 
 
 def newest(candidates: str, variable: str, per: str = "") -> str:

@@ -3,10 +3,10 @@
 import styles
 from grafana_foundation_sdk.builders import stat, table
 from grafana_foundation_sdk.builders.dashboard import QueryVariable
-from grafana_foundation_sdk.models.common import BigValueColorMode
 from layout import filters
-from panels import Column, instant, listing, named_number
-from promql import command_grade, in_progress, last, last_in_range, or_no_grade, result, series
+from panels import Column, answer, instant, listing
+from promql import (LOCK_NAME, command_grade, in_progress, last, last_in_range, or_no_grade, result,
+                    series)
 
 LOCK = "lock, topology"
 
@@ -19,9 +19,10 @@ def run_filters() -> list[QueryVariable]:
 def violations(finished: str, kinds: str) -> str:
     """Violations of each lock: those of its `finished` runs, and of the run in progress."""
     counters = series("lockmark_violations_total", kinds)
-    running = f"max by ({LOCK}, scenario, kind) ({in_progress(counters)})"
+    # One wrong grant often shows as several kinds. The reports count it once.
+    running = f"max by ({LOCK}, scenario) ({in_progress(counters)})"
     # A run whose process was killed is neither finished nor in progress.
-    highest = f"sum without (kind) (max_over_time({counters}[$__range]))"
+    highest = f"max without (kind) (max_over_time({counters}[$__range]))"
     return f"max by ({LOCK}) (sum by ({LOCK}) ({finished} or {running}) or {highest})"
 
 
@@ -38,39 +39,41 @@ def commands() -> str:
             f" unless on (session) {last_in_range('lockmark_finished_run_verdict')}))")
 
 
-def verdict() -> stat.Panel:
-    finished = last("lockmark_finished_run_verdict")
-    failed = f"max by ({LOCK}) ({finished} >= 3 or 4 * sgn({VIOLATIONS} > 0))"
-    any_run = f"group({finished} or {last('lockmark_run_info')})"
-    grades = command_grade(commands())
+def overall_verdict(description: str, failed: str, grades: str, any_run: str) -> stat.Panel:
+    """Names the `failed` locks, or else shows the worst of the `grades`."""
     # A result without a grade ranks between a pass and a pass with reservations.
     worst = or_no_grade(f"max({grades} > 0) or min({grades})", any_run)
     # Grades are offset by 10, so that -1 to 4 do not collide with the codes of failures.
     style = styles.Style(words={**styles.FAILURES,
                                 **{10 + code: word for code, word in styles.GRADES.items()},
                                 9: styles.FAILURE.words[0]})
-    return named_number(
-        "Verdict", "Names each lock that had a safety violation or was stuck in any run of the "
-        "time range. Otherwise shows the worst grade of the commands, which are UNDECIDED until "
-        "they end. Overlaps that clock error could explain are not counted.", style,
-        instant(failed, "{{lock}} on {{topology}}"),
-        instant(f"10 + {worst} unless on () {failed}", "all selected commands"),
-    ).color_mode(BigValueColorMode.BACKGROUND)
+    return answer("Verdict", description, style, instant(failed, LOCK_NAME),
+                  instant(f"10 + {worst} unless on () {failed}", "all selected commands"))
+
+
+def verdict() -> stat.Panel:
+    finished = last("lockmark_finished_run_verdict")
+    return overall_verdict(
+        "Names each lock that had a safety violation or was stuck in any run of the time range. "
+        "Otherwise shows the worst grade of the commands, which are UNDECIDED until they end. "
+        "Overlaps that clock error could explain are not counted.",
+        failed=f"max by ({LOCK}) ({finished} >= 3 or 4 * sgn({VIOLATIONS} > 0))",
+        grades=command_grade(commands()),
+        any_run=f"group({finished} or {last('lockmark_run_info')})")
 
 
 def finished_runs(*matchers: str) -> table.Panel:
     def of_run(metric: str, *more: str) -> str:
         return result("session, row, run", f"lockmark_finished_run_{metric}", *matchers, *more)
 
-    figures = [("violations", styles.VIOLATIONS, "violations"), ("throughput", styles.RATE, "tps"),
-               ("success", styles.SUCCESS, "success_rate"), ("p50", styles.LATENCY, "p50"),
-               ("p99", styles.LATENCY, "p99"), ("longest gap", styles.GAP, "longest_gap"),
-               ("without a grant", styles.GAP, "outage")]
+    figures = [("violations", styles.VIOLATIONS, "violations"), ("TPS", styles.RATE, "tps"),
+               ("success rate", styles.SUCCESS, "success_rate"), ("p50", styles.LATENCY, "p50"),
+               ("p99", styles.LATENCY, "p99"), ("longest gap", styles.GAP, "longest_gap")]
     return listing(
-        "Finished runs", "Exact results of each run in the time range, from its run.json. A dash "
+        "Finished runs", "Exact results of each run in the time range, worst first. A dash "
         "means that the result was not measured or had too few samples.", ["row", "run"], [
             Column("grade", styles.GRADE, or_no_grade(of_run("grade"), of_run("verdict"))),
             Column("verdict", styles.VERDICT, of_run("verdict")),
             Column("validity", styles.VALIDITY, of_run("validity")),
             *(Column(title, style, of_run("figure", f'figure="{name}"'))
-              for title, style, name in figures)], sort_by=["run"])
+              for title, style, name in figures)], sort_by=["-grade", "-run"])

@@ -4,8 +4,8 @@ import styles
 from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, run_events
-from panels import Column, instant, lines, listing, number, over_time, states
-from promql import RUN_NAME, in_progress, last, named, per_second, result, series
+from panels import Column, instant, lines, listing, log_lines, number, over_time, states
+from promql import LOCK_NAME, in_progress, last, per_second, result, series
 from runs import LOCK, VIOLATIONS, finished_runs, run_filters, verdict, violations
 from styles import PLAIN, RED, Style
 
@@ -15,7 +15,7 @@ KINDS = [
     ("Stale tokens", "stale_token", styles.VIOLATIONS,
      "Grants whose fencing token was not higher than the previous token."),
     ("Lost updates", "lost_update", styles.VIOLATIONS,
-     "Commits of optimistic locks that overwrote a concurrent commit."),
+     "Writes or commits that overwrote a concurrent one."),
     ("Reentrancy failures", "broken_promise", styles.VIOLATIONS,
      "Nested acquires or releases that a reentrant lock refused."),
     ("Possible overlaps", "possible", styles.DOUBTS,
@@ -32,8 +32,8 @@ def headline() -> list[Item]:
 
     return [
         verdict().span(24),
-        number("Violations", f"Safety violations of all kinds. {TOTAL}", styles.VIOLATIONS,
-               instant(f"sum({VIOLATIONS})", "violations")),
+        number("Violations", f"A violation that shows as several kinds counts once. {TOTAL}",
+               styles.VIOLATIONS, instant(f"sum({VIOLATIONS})", "violations")),
         *(number(title, f"{description} {TOTAL}", style, instant(of_kind(kind), kind))
           for title, kind, style, description in KINDS),
         finished_runs(),
@@ -49,43 +49,44 @@ def checks() -> list[Item]:
     return [
         Row("Violations and errors"),
         lines("Violations by kind", "Safety violations since the load of each run started. Every "
-              "kind except 'possible' fails the run.", "short",
-              over_time(f"{series('lockmark_violations_total')} > 0", named("{{kind}}")),
+              "kind except 'possible' fails the run.", "locale",
+              over_time(f"{series('lockmark_violations_total')} > 0", "{{kind}}: " + LOCK_NAME),
               ).no_value("none"),
         lines("Coverage of the safety check", "A contended request is made while another client "
               "holds the key. After n such requests without a violation, the violation rate is "
               "below 3/n with 95 % confidence. Grants are unchecked if the check cannot keep up.",
-              "short", *(over_time(series(metric), named(name))
+              "locale", *(over_time(series(metric), name)
                          for name, metric in coverage.items())),
-        lines("Attempts in doubt", "Attempts with an unknown outcome (no reply or a lost "
-              "connection), and attempts that reached no server.", "suffix:/s",
-              over_time(doubts, named("{{outcome}}"))),
+        lines("Attempts in doubt per second", "Attempts with an unknown outcome (no reply or a "
+              "lost connection), and attempts that reached no server.", "locale",
+              over_time(doubts, "{{outcome}}")),
         lines("Errors", "Calls that found no server or had an unknown outcome, and lost sessions, "
-              "since the load of each run started.", "short",
-              over_time(series("lockmark_errors_total"), RUN_NAME)).span(12),
+              "since the load of each run started.", "locale",
+              over_time(f"{series('lockmark_errors_total')} > 0", LOCK_NAME),
+              ).height(6).no_value("none"),
         listing("Most common error", "The most common error of each run whose end Prometheus saw, "
                 "and its count.", ["lock", "topology", "scenario", "error"],
                 [Column("count", styles.DOUBTS,
                         f"max_over_time({series('lockmark_run_top_error')}[$__range]) > 0")],
-                sort_by=["lock"]).span(12).height(8).no_value("none"),
+                sort_by=["lock"]).span(16).height(6).no_value("none"),
     ]
 
 
 def leases() -> list[Item]:
     return [
         Row("Leases and releases"),
-        lines("Renewals", "Lease renewals per second. 'lost' means that the renewal failed and the "
-              "client kept working without the lock.", "suffix:/s",
+        lines("Renewals per second", "'lost' means that the renewal failed and the "
+              "client kept working without the lock.", "locale",
               over_time(per_second("lockmark_renewals_total", by=("outcome",)),
-                        named("{{outcome}}"))),
+                        "{{outcome}}")),
         lines("Renewals lost or late", "Totals since the measurement started. A renewal is lost if "
               "it fails to extend the lease, and late if the lease may already have expired.",
-              "short",
-              over_time(series("lockmark_renewals_total", 'outcome="lost"'), named("lost")),
-              over_time(series("lockmark_renewals_late_total"), named("late"))),
+              "locale",
+              over_time(series("lockmark_renewals_total", 'outcome="lost"'), "lost"),
+              over_time(series("lockmark_renewals_late_total"), "late")),
         lines("Failed releases", "Releases that the server did not confirm, since the measurement "
-              "started. 'not_owner' means that the client had already lost the lock.", "short",
-              over_time(series("lockmark_release_failures_total"), named("{{reason}}"))),
+              "started. 'not_owner' means that the client had already lost the lock.", "locale",
+              over_time(series("lockmark_release_failures_total"), "{{reason}}")),
     ]
 
 
@@ -98,12 +99,12 @@ def recovery() -> list[Item]:
     stuck = series("lockmark_run_progress", 'state="stuck"')
     return [
         Row("Recovery"),
-        lines("Grants", "Grants per second. A fault or a failover appears as a dip.", "suffix:/s",
-              over_time(per_second("lockmark_grants_total"), RUN_NAME)),
+        log_lines("TPS", "Grants per second. A fault or a failover appears as a dip.", "locale",
+                  over_time(per_second("lockmark_grants_total"), "TPS", "min")),
         states("Faults", "Periods in which an injected fault was active, and runs that ended with "
                "a stuck lock.", Style(words={0: ("no", PLAIN), 1: ("yes", RED)}),
-               over_time(series("lockmark_fault_active"), named("{{fault}}")),
-               over_time(f"{stuck} > 0", named("STUCK"))).no_value("none"),
+               over_time(series("lockmark_fault_active"), "{{fault}}: " + LOCK_NAME),
+               over_time(f"{stuck} > 0", "STUCK: " + LOCK_NAME)).no_value("none"),
         number("Seconds without a grant", "Total length of the gaps between grants that lasted at "
                "least one second, in the worst run of the time range.", styles.GAP,
                instant(worst_run("outage", "lockmark_outage_seconds"), "without a grant"),
@@ -114,13 +115,13 @@ def recovery() -> list[Item]:
                ).height(8),
         lines("Time without a grant", "The longest gap between grants so far, and the total of the "
               "gaps that lasted at least one second.", "s",
-              over_time(series("lockmark_longest_gap_seconds"), named("longest")),
-              over_time(series("lockmark_outage_seconds"), named("total"))),
+              over_time(series("lockmark_longest_gap_seconds"), "longest"),
+              over_time(series("lockmark_outage_seconds"), "total")),
         lines("Time without a server reply", "Time for which no server has replied to requests, or "
               "0 if a server is replying.", "s",
-              over_time(series("lockmark_server_silent_seconds"), RUN_NAME)),
-        lines("Reconnections", "Client reconnections since the load of each run started.", "short",
-              over_time(series("lockmark_client_reconnects_total"), RUN_NAME)),
+              over_time(series("lockmark_server_silent_seconds"), "without a reply")),
+        lines("Reconnections", "Client reconnections since the load of each run started.", "locale",
+              over_time(series("lockmark_client_reconnects_total"), "reconnections")),
     ]
 
 

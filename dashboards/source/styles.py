@@ -54,20 +54,19 @@ class Style:
 # No throughput, latency or cost is good or bad in itself, so these have a neutral color.
 NOT_GRANTED = ("not granted", RED)
 UNBOUNDED = ("unbounded", PLAIN)
-COUNT = Style("none", BLUE, decimals=0)
+COUNT = Style("locale", BLUE, decimals=0)
 RATIO = Style("none", BLUE, decimals=2)
-RATE = Style("suffix:/s", BLUE, words={"Infinity": UNBOUNDED})
+# Only the unit "locale" has thousands separators. It has no suffix, so titles name the unit.
+RATE = Style("locale", BLUE, words={"Infinity": UNBOUNDED}, decimals=1)
 SECONDS = Style("s", BLUE)
-# An infinite value would break the scale of a bar gauge, so its queries return -1 instead.
-LATENCY = Style("s", BLUE, words={"Infinity": NOT_GRANTED, -1: NOT_GRANTED})
+LATENCY = Style("s", BLUE, words={"Infinity": NOT_GRANTED})
 HISTOGRAM_LATENCY = Style("s", BLUE, words={60: ("not granted in time", RED)})
 SHARE = Style("percentunit", BLUE, decimals=1)
-CHANGE = Style("percentunit", PLAIN, words={"Infinity": UNBOUNDED, "-Infinity": UNBOUNDED},
-               decimals=1)
+FACTOR = Style("suffix:x", words={"Infinity": UNBOUNDED, "-Infinity": UNBOUNDED}, decimals=3)
 
 SUCCESS = Style("percentunit", RED, {0.9: YELLOW, 0.99: GREEN}, decimals=2)
-VIOLATIONS = Style("none", GREEN, {1: RED}, decimals=0)
-DOUBTS = Style("none", GREEN, {1: YELLOW}, decimals=0)
+VIOLATIONS = Style("locale", GREEN, {1: RED}, decimals=0)
+DOUBTS = Style("locale", GREEN, {1: YELLOW}, decimals=0)
 GAP = Style("s", GREEN, {1: ORANGE})
 
 # Only a grade makes a command, row or run green. Results of older releases have none.

@@ -4,12 +4,18 @@ import re
 
 # The displayed suffixes of each kind of value, with their factors.
 TIME = {" ns": 1e-9, " µs": 1e-6, " ms": 1e-3, " s": 1, " min": 60}
-RATE = {" /s": 1}
+RATE = {"": 1}
+FACTOR = {" x": 1}
 SHARE = {"%": 0.01}
 NUMBER = {"": 1}
 GRADES = {"pass": ("PASS", "green"), "qualified": ("PASS with reservations", "yellow"),
           "undecided": ("UNDECIDED", "yellow"), "error": ("ERROR", "red"),
           "fail": ("FAILED", "red")}
+GATE_METRICS = {"acquire_p50": "p50", "acquire_p99": "p99", "pooled_p99": "pooled p99",
+                "throughput": "TPS", "total_throughput": "total TPS",
+                "success_rate": "success rate", "handoff_p50": "hand-off p50",
+                "commands_per_acquire": "commands", "round_trips_per_acquire": "round trips",
+                "server_commands_per_acquire": "server commands"}
 
 
 def check_grade(cell, grade):
@@ -34,8 +40,9 @@ def check(cell, expected, suffixes, where):
         assert cell and cell.text == ("not granted" if suffixes is TIME else "unbounded"), problem
     else:
         assert cell and math.isclose(cell.value, expected, rel_tol=1e-6, abs_tol=1e-9), problem
-        text = re.fullmatch(r"(-?\d+\.?(\d*))(.*)", cell.text)
+        text = re.fullmatch(r"(-?\d+\.?(\d*))(.*)", cell.text.replace(",", ""))
         assert text and text[3] in suffixes, problem
+        assert suffixes is not RATE or not re.match(r"\d{4}", cell.text), problem
         error = abs(float(text[1]) - expected / suffixes[text[3]])
         assert error <= 0.51 / 10**len(text[2]), problem
 
@@ -55,26 +62,33 @@ def bucket_of(value):
 
 
 def _table_figures(row):
-    """For each result: its column, the title of its bar gauge, its value and its unit."""
-    scenario, latency = row["scenario"], row["acquire_ns"]
+    """For each result: its column, its value and its unit."""
+    latency = row["acquire_ns"]
     return [
-        ("violations", None, row["violations"], NUMBER),
-        ("throughput", f"Throughput: {scenario}", row["tps"], RATE),
-        ("success", "Success", row["success_rate"], SHARE),
-        ("p50", f"Response p50: {scenario}", seconds(latency["p50"]), TIME),
-        ("p99", "Response p99", seconds(latency["p99"]), TIME),
-        ("p99.9", None, seconds(latency["p999"]), TIME),
-        ("hand-off p50", "Hand-off p50", seconds(row["handoff_ns"]), TIME),
-        ("fairness", "Fairness", row["fairness"], NUMBER),
-        ("commands per grant", "Commands per grant", row["commands_per_acquire"], NUMBER),
-        (None, "Server commands per grant", row["server_commands_per_acquire"], NUMBER),
+        ("violations", row["violations"], NUMBER),
+        ("TPS", row["tps"], RATE),
+        ("success rate", row["success_rate"], SHARE),
+        ("p50", seconds(latency["p50"]), TIME),
+        ("p99", seconds(latency["p99"]), TIME),
+        ("p99.9", seconds(latency["p999"]), TIME),
+        ("hand-off p50", seconds(row["handoff_ns"]), TIME),
+        ("fairness", row["fairness"], NUMBER),
+        ("commands", row["commands_per_acquire"], NUMBER),
+        ("server commands", row["server_commands_per_acquire"], NUMBER),
     ]
+
+
+def compared_rows(view):
+    """The cells of each row of the comparison, from its scenario's table and from the details."""
+    details = view["Fairness and cost"].by("row")
+    return {name: details[name] | row for scenario in view.options["scenario"]
+            for name, row in view[f"Scenario: {scenario}"].by("row").items()}
 
 
 def check_table(view, rows, index):
     """`rows` is table.json, and `index` table_runs.json. Returns the number of compared values."""
     names = {run["run"]: run["row"] for run in index["runs"]}
-    shown = view["Locks side by side"].by("row")
+    shown = compared_rows(view)
     compared = 0
     for row in (row for row in rows if row["measured"]):
         name = names[row["run"]]
@@ -86,13 +100,10 @@ def check_table(view, rows, index):
         assert "green" not in (shown[name]["verdict"].color, shown[name]["validity"].color)
         assert shown[name]["runs"].value == list(names.values()).count(name), shown[name]
         assert (shown[name]["verdict"].text == "NOT HELD") == (row["violations"] > 0), shown[name]
-        bar = name if validity == "valid" else f"{name} ({validity})"
-        for column, gauge, expected, unit in _table_figures(row):
-            if column:
-                check(shown[name][column], expected, unit, f"{name}, {column}")
-            if gauge:
-                check(view[gauge].named().get(bar), expected, unit, f"{bar}, {gauge}")
-            compared += (expected is not None) * (bool(column) + bool(gauge))
+        assert name in view[f"Scenario: {row['scenario']}"].by("row"), name
+        for column, expected, unit in _table_figures(row):
+            check(shown[name][column], expected, unit, f"{name}, {column}")
+            compared += expected is not None
     unmeasured = [row for row in shown.values() if row["runs"].value == 0]
     assert len(unmeasured) == sum(not row["measured"] for row in rows), unmeasured
     return compared
@@ -105,7 +116,7 @@ def check_runs(view, runs):
         check_grade(shown[name]["grade"], run["conclusion"]["grade"])
         for column, expected, unit in [
                 ("violations", run["verdict"]["violations"], NUMBER),
-                ("throughput", run["tps"], RATE), ("success", run["success_rate"], SHARE),
+                ("TPS", run["tps"], RATE), ("success rate", run["success_rate"], SHARE),
                 ("longest gap", seconds(run["longest_gap"]["length_ns"]), TIME)]:
             check(shown[name][column], expected, unit, f"{name}, {column}")
 
@@ -114,14 +125,18 @@ def check_latest_run(view, run):
     (described,) = view["Run"]
     assert described["run"].text == run["run"]["id"], described
     assert view["Phase"].only().text == "ended", view["Phase"]
-    check(view["Throughput mean"].only(), run["tps"], RATE, "Throughput mean")
-    check(view["Success"].only(), run["success_rate"], SHARE, "Success")
+    check(view["TPS"].only(), run["tps"], RATE, "TPS")
+    check(view["Success rate"].only(), run["success_rate"], SHARE, "Success rate")
+    waits = view["Wait profile of the latest run"].named()
+    for part, name in (("queued", "queued for a client"), ("held", "behind a holder"),
+                       ("releasing", "behind a release"), ("free", "with the key free")):
+        check(waits[name], run["waits"]["all"][part], SHARE, name)
     for entry in run["quantiles"]["response"]["quantiles"]:
         if entry["q"] == 0.99 and entry["value_ns"] is not None:
             # The report's histogram has three digits, so a value may be in the adjacent bucket.
             exact = seconds(entry["value_ns"])
             low, high = bucket_of(exact * 0.99)[0], bucket_of(exact * 1.01)[1]
-            assert low <= view["Response p99"].only().value <= high, (exact, view["Response p99"])
+            assert low <= view["p99 latency"].only().value <= high, (exact, view["p99 latency"])
 
 
 def _step_latency(step, q):
@@ -135,6 +150,7 @@ def check_study(view, study, quantile, grade):
     row = view["Capacity"].by("study")[name]
     _check_answer(row["answer"], study["answer"]["verdict"], grade)
     check_grade(row["command's grade"], grade)
+    _check_answer(view["Answer"].named()[name], study["answer"]["verdict"], grade)
     limit = study["limit_per_s"] or {}
     for column, expected in [
             ("wanted", study["wanted_per_s"]),
@@ -145,22 +161,25 @@ def check_study(view, study, quantile, grade):
 
     steps = study["probes"]
     for step, shown in zip(steps, view[f"{name}: Steps"], strict=True):
-        assert shown["verdict"].text == step["verdict"], shown
-        check(shown["offered"], step["rate_per_s"], RATE, "offered")
-        check(shown["granted"], step["granted_per_s"], RATE, "granted")
-        check(shown["median"], _step_latency(step, 0.5), TIME, "median")
+        assert shown["verdict"].text == step["verdict"].replace("unclear", "undecided"), shown
+        check(shown["offered/s"], step["rate_per_s"], RATE, "offered")
+        check(shown["TPS"], step["granted_per_s"], RATE, "granted")
+        check(shown["p50"], _step_latency(step, 0.5), TIME, "p50")
         check(shown["objective's percentile"], _step_latency(step, quantile), TIME, "percentile")
     # Grafana draws a curve only if its x values ascend.
     for step, point in zip(sorted(steps, key=lambda s: s["granted_per_s"]),
-                           view[f"{name}: Latency by throughput"], strict=True):
-        check(point["granted"], step["granted_per_s"], RATE, "curve")
-        for column, q in (("median", 0.5), ("objective's percentile", quantile)):
+                           view[f"{name}: Latency by TPS"], strict=True):
+        check(point["TPS"], step["granted_per_s"], RATE, "curve")
+        for column, q in (("p50", 0.5), ("objective's percentile", quantile)):
             latency = _step_latency(step, q)
-            check(point[column], None if latency == math.inf else latency, TIME, "curve")
+            if latency in (None, math.inf):
+                assert math.isnan(point[column].value), point
+            else:
+                check(point[column], latency, TIME, "curve")
     for step, point in zip(sorted(steps, key=lambda s: s["rate_per_s"]),
-                           view[f"{name}: Throughput by offered load"], strict=True):
-        check(point["offered"], step["rate_per_s"], RATE, "curve")
-        check(point["granted"], step["granted_per_s"], RATE, "curve")
+                           view[f"{name}: TPS by offered load"], strict=True):
+        check(point["offered/s"], step["rate_per_s"], RATE, "curve")
+        check(point["TPS"], step["granted_per_s"], RATE, "curve")
 
 
 def _changes(metric):
@@ -186,17 +205,19 @@ def check_gate(view, gate):
     assert [sides[side].text for side in ("baseline", "candidate", "pairs")] == [
         gate["baseline"], gate["candidate"], str(gate["pairs"])], sides
     rows = view["Changes"].by("metric") if gate["metrics"] else {}
-    assert sorted(rows) == sorted(metric["name"] for metric in gate["metrics"]), rows
+    assert sorted(rows) == sorted(GATE_METRICS[m["name"]] for m in gate["metrics"]), rows
     for metric in gate["metrics"]:
         name = metric["name"]
-        assert rows[name]["verdict"].text == metric["verdict"], rows[name]
-        check(rows[name]["tolerated"], metric["tolerated"], SHARE, name)
-        changes = _changes(metric) if metric["change_known"] else [None] * 3
-        for column, expected in zip(("change", "low", "high"), changes):
-            check(rows[name][column], expected, SHARE, f"{name}, {column}")
-        panel, unit = (("Throughput", RATE) if name.endswith("throughput") else
-                       ("Success", SHARE) if name == "success_rate" else
+        label = GATE_METRICS[name]
+        row = rows[label]
+        assert row["verdict"].text == metric["verdict"], row
+        check(row["tolerated worsening"], metric["tolerated"], SHARE, name)
+        ratios = [1 + c for c in _changes(metric)] if metric["change_known"] else [None] * 3
+        for column, expected in zip(("candidate / baseline", "low", "high"), ratios):
+            check(row[column], expected, FACTOR, f"{name}, {column}")
+        panel, unit = (("TPS", RATE) if name.endswith("throughput") else
+                       ("Success rate", SHARE) if name == "success_rate" else
                        ("Cost", NUMBER) if name.endswith("_per_acquire") else ("Latency", TIME))
         for side in ("baseline", "candidate"):
             expected = seconds(metric[side]) if unit is TIME else metric[side]
-            check(view[panel].named().get(f"{name} {side}"), expected, unit, f"{name}, {side}")
+            check(view[panel].named().get(f"{label} {side}"), expected, unit, f"{name}, {side}")

@@ -2,7 +2,6 @@
 //
 // Reads a JSON list of {panel, results} from stdin, where results has Prometheus's series for each
 // of the panel's queries. Writes a JSON list of {rows, problems}. Each row maps names to cells.
-// Only the conversion of series to data frames is ours, because it is not part of that library.
 'use strict';
 
 // The library expects these objects of a browser.
@@ -10,68 +9,13 @@ globalThis.window = {};
 globalThis.navigator ??= { languages: ['en-US'] };
 const fs = require('fs');
 const grafana = require('@grafana/data');
-const { lastValueFrom } = require('rxjs');
+const { framesOf, reducedValues } = require('./frames.js');
 
 const theme = grafana.createTheme();
 const hex = grafana.colorManipulator.asHexString;
 const colorNames = Object.fromEntries(['green', 'yellow', 'orange', 'red', 'blue', 'text'].map(
   (name) => [hex(theme.visualization.getColorByName(name)), name]));
 const units = new Set(grafana.getValueFormats().flatMap((g) => g.submenu.map((u) => u.value)));
-
-grafana.standardTransformersRegistry.setInit(() => [
-  ...new Set(Object.values(grafana.standardTransformers)),
-].map((transformation) => ({ id: transformation.id, name: transformation.name, transformation })));
-
-const properties = ['displayName', 'unit', 'decimals', 'min', 'max', 'noValue', 'color',
-  'thresholds', 'mappings', 'custom.cellOptions'];
-const fieldConfigRegistry = new grafana.FieldConfigOptionsRegistry(() => properties.map((id) => ({
-  id, path: id, name: id, process: grafana.identityOverrideProcessor, shouldApply: () => true,
-})));
-
-const samplesOf = (series) => series.values ?? [series.value];
-const numberOf = (text) => Number(text.replace('Inf', 'Infinity'));
-const field = (name, type, values, more) => ({ name, type, values, config: {}, ...more });
-
-function seriesFrame(target, series, problems) {
-  const samples = samplesOf(series);
-  const legend = target.legendFormat.replace(/{{(\w+)}}/g, (_, label) => {
-    if (!(label in series.metric)) problems.add(`the legend names the missing label ${label}`);
-    return series.metric[label] ?? '';
-  });
-  return {
-    refId: target.refId,
-    length: samples.length,
-    fields: [
-      field('Time', 'time', samples.map(([time]) => time * 1000)),
-      field('Value', 'number', samples.map(([, value]) => numberOf(value)),
-        { labels: series.metric, config: { displayNameFromDS: legend } }),
-    ],
-  };
-}
-
-function tableFrame(target, result, valueName) {
-  const labels = [...new Set(result.flatMap((series) => Object.keys(series.metric).sort()))];
-  return {
-    refId: target.refId,
-    length: result.length,
-    fields: [
-      field('Time', 'time', result.map((series) => series.value[0] * 1000)),
-      ...labels.map((l) => field(l, 'string', result.map((series) => series.metric[l] ?? ''))),
-      field(valueName, 'number', result.map((series) => numberOf(series.value[1]))),
-    ],
-  };
-}
-
-function framesOf({ targets }, results, problems) {
-  return targets.flatMap((target, i) => target.format === 'table'
-    ? tableFrame(target, results[i], targets.length > 1 ? `Value #${target.refId}` : 'Value')
-    : results[i].map((series) => seriesFrame(target, series, problems)));
-}
-
-function replaceVariables(text, scopedVars) {
-  const labels = scopedVars?.__dataContext?.value.field.labels;
-  return text.replace(/\${__field\.labels\.(\w+)}/g, (_, label) => labels?.[label]);
-}
 
 // JSON has no NaN or infinity, so the value is a string.
 const cellOf = (shown) => ({
@@ -87,11 +31,18 @@ function tableRows(frames, problems) {
       [grafana.getFieldDisplayName(f, frame, frames), cellOf(f.display(f.values[row]))]))));
 }
 
-function reducedRows(frames, fieldConfig, reduceOptions) {
-  if (frames.length === 0) return [];
-  return grafana.getFieldDisplayValues({
-    data: frames, fieldConfig, reduceOptions, replaceVariables, theme,
-  }).map(({ display }) => ({ [display.title.trim()]: cellOf(display) }));
+function reducedRows(panel, frames) {
+  return reducedValues(panel, frames, theme)
+    .map(({ display }) => ({ [display.title.trim()]: cellOf(display) }));
+}
+
+function checkLegends({ targets }, results, problems) {
+  targets.forEach(({ legendFormat = '' }, i) => {
+    for (const [, label] of legendFormat.matchAll(/{{(\w+)}}/g)) {
+      const isMissing = results[i].some((series) => !(label in series.metric));
+      if (isMissing) problems.add(`the legend names the missing label ${label}`);
+    }
+  });
 }
 
 function checkSettings(panel, problems) {
@@ -109,6 +60,8 @@ function checkSettings(panel, problems) {
 
 function checkOverrides(panel, frames, problems) {
   for (const { matcher } of panel.fieldConfig?.overrides ?? []) {
+    // A query may return nothing, but it must exist.
+    if (panel.targets.some(({ refId }) => refId === matcher.options)) continue;
     const matches = grafana.getFieldMatcher(matcher);
     if (!frames.some((frame) => frame.fields.some((f) => matches(f, frame, frames)))) {
       problems.add(`the override for ${matcher.options} matches no field`);
@@ -121,16 +74,11 @@ async function display({ panel, results }) {
   checkSettings(panel, problems);
   if (results.every((result) => result.length === 0)) return { rows: [], problems: [...problems] };
 
-  const transformed = await lastValueFrom(
-    grafana.transformDataFrame(panel.transformations ?? [], framesOf(panel, results, problems)));
-  checkOverrides(panel, transformed, problems);
-  const fieldConfig = panel.fieldConfig ?? { defaults: {}, overrides: [] };
-  const frames = grafana.applyFieldOverrides({
-    data: transformed, fieldConfig, fieldConfigRegistry, replaceVariables, theme,
-  });
-  // A graph is summarized by the highest value of each series.
+  checkLegends(panel, results, problems);
+  const frames = await framesOf(panel, results, theme);
+  checkOverrides(panel, frames, problems);
   const rows = ['table', 'trend'].includes(panel.type) ? tableRows(frames, problems)
-    : reducedRows(frames, fieldConfig, panel.options?.reduceOptions ?? { calcs: ['max'] });
+    : reducedRows(panel, frames);
   if (!['table', 'trend'].includes(panel.type)) {
     const isEmpty = (f) => f.type === 'number' && f.values.every(Number.isNaN);
     if (frames.some((frame) => frame.fields.some(isEmpty))) problems.add('a series is all NaN');

@@ -24,7 +24,7 @@ def wait_for(condition, what):
 
 
 class Prometheus:
-    def __init__(self, url):
+    def __init__(self, url: str) -> None:
         self.url = url
 
     def api(self, path, **parameters):

@@ -6,13 +6,14 @@ import re
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 SECONDS = {"m": 60, "h": 3600}
 POINTS = 900  # about the width of a graph in pixels
 
 
-def load(name):
+def load(name: str) -> Any:
     return json.loads((ROOT / f"dashboards/{name}.json").read_text())
 
 
@@ -46,24 +47,24 @@ def escaped(value):
 
 
 def interpolated(text, values):
-    return re.sub(r"\$(\w+)", lambda match: values[match[1]], text)
+    return re.sub(r"\$([a-z_]\w*)", lambda match: values[match[1]], text)
 
 
-class View:
+class Snapshot:
     """A dashboard with its default time range, which ends at `now`.
 
-    `chosen` selects values of variables. `panels` maps titles to what they display. The title of
-    a panel in a repeated row is "ROW: TITLE".
+    `chosen` selects values of variables. `shown` has each displayed row and panel, in order, with
+    the results of its queries.
     """
 
-    def __init__(self, dashboard, prometheus, now, **chosen):
+    def __init__(self, dashboard: Any, prometheus: Any, now: float, **chosen: str) -> None:
         self._prometheus = prometheus
         amount, unit = re.fullmatch(r"now-(\d+)(\w)", dashboard["time"]["from"]).groups()
         length = int(amount) * SECONDS[unit]
         self._now = now
         step = math.ceil(length / POINTS)
-        self._range = {"start": (now - length) // step * step, "end": now // step * step,
-                       "step": step}
+        self.range = {"start": (now - length) // step * step, "end": now // step * step,
+                      "step": step}
         # The provisioned data source has a scrape interval of one second.
         self._values = {"__range": f"{length}s", "__rate_interval": f"{max(step + 1, 4)}s"}
         self.options = {}
@@ -72,13 +73,7 @@ class View:
                 self._resolve(variable, chosen.get(variable["name"]))
         self.annotations = {a["name"]: self._results(a, self._values)
                             for a in dashboard["annotations"].get("list", [])}
-        self._display(list(self._repeated(dashboard["panels"])))
-
-    def __getitem__(self, title):
-        return self.panels[title]
-
-    def empty(self):
-        return {title for title, panel in self.panels.items() if not panel}
+        self.shown = list(self._repeated(dashboard["panels"]))
 
     def _resolve(self, variable, choice):
         name = variable["name"]
@@ -97,35 +92,52 @@ class View:
             self._values[name] = choice or variable["current"]["value"]
 
     def _repeated(self, panels):
-        """Yields the title, the panel and the values of the variables for each displayed panel."""
-        row_variable = None
+        # A row is repeated together with its panels.
+        groups = []
         for panel in panels:
-            if panel["type"] == "row":
-                row_variable = panel.get("repeat")
-            elif variable := panel.get("repeat", row_variable):
-                title = (f"${variable}: " if row_variable else "") + panel["title"]
-                for option in self.options[variable]:
-                    yield (interpolated(title, {variable: option}), panel,
-                           {**self._values, variable: escaped(option)})
+            if groups and groups[-1][0]["type"] == "row" and panel["type"] != "row":
+                groups[-1].append(panel)
             else:
-                yield panel["title"], panel, self._values
+                groups.append([panel])
+        for group in groups:
+            variable = group[0].get("repeat")
+            for option in self.options[variable] if variable else [""]:
+                values = {**self._values, variable: escaped(option)}
+                prefix = f"{option}: " if variable and group[0]["type"] == "row" else ""
+                for panel in group:
+                    title = interpolated(panel["title"], {variable: option})
+                    yield {"title": title, "name": prefix + title, "panel": panel,
+                           "results": [self._results(t, values) for t in panel.get("targets", [])]}
 
     def _results(self, target, values):
         expression = interpolated(target["expr"], values)
         if target.get("instant"):
             return self._prometheus.query(expression, time=self._now)
-        return self._prometheus.api("query_range", query=expression, **self._range)["result"]
+        return self._prometheus.api("query_range", query=expression, **self.range)["result"]
 
-    def _display(self, panels):
-        inputs = [{"panel": panel, "results": [self._results(t, values) for t in panel["targets"]]}
-                  for _, panel, values in panels]
+
+class View(Snapshot):
+    """`panels` maps titles to what they display. In a repeated row, a title is "ROW: TITLE"."""
+
+    def __init__(self, *arguments, **chosen):
+        super().__init__(*arguments, **chosen)
+        self._display([shown for shown in self.shown if shown["panel"]["type"] != "row"])
+
+    def __getitem__(self, title):
+        return self.panels[title]
+
+    def empty(self):
+        return {title for title, panel in self.panels.items() if not panel}
+
+    def _display(self, inputs):
         modules = ROOT / "build/schema/grafana/node_modules"
         done = subprocess.run(["node", Path(__file__).with_name("display.js")], text=True,
                               input=json.dumps(inputs), capture_output=True, check=False,
-                              env=dict(os.environ, NODE_PATH=str(modules)))
+                              env=dict(os.environ, NODE_PATH=str(modules), LC_ALL="en_US.UTF-8"))
         assert done.returncode == 0, done.stderr
         self.panels, self.problems = {}, []
-        for (title, _, _), shown in zip(panels, json.loads(done.stdout), strict=True):
+        for given, shown in zip(inputs, json.loads(done.stdout), strict=True):
+            title = given["name"]
             assert title not in self.panels, f"two panels have the title {title}"
             self.problems += [f"{title}: {problem}" for problem in shown["problems"]]
             self.panels[title] = Panel(
