@@ -47,7 +47,8 @@ function(install_component name program shims zsh)
   install(CODE "file(REMOVE_RECURSE \"${lm_made}/manual\")" ${in})
   install(FILES ${lm_made}/changelog.gz ${lm_made}/${name}/copyright DESTINATION ${lm_doc} ${in})
   install(DIRECTORY dashboards/ DESTINATION share/lockmark/dashboards ${in}
-    FILES_MATCHING PATTERN *.json PATTERN source EXCLUDE PATTERN testing EXCLUDE)
+    FILES_MATCHING PATTERN *.json PATTERN source EXCLUDE PATTERN testing EXCLUDE
+    PATTERN preview EXCLUDE)
   install(DIRECTORY deploy/prometheus DESTINATION share/lockmark ${in}
     FILES_MATCHING PATTERN *.yml PATTERN rules_test.yml EXCLUDE)
   install(DIRECTORY deploy/grafana DESTINATION share/lockmark ${in})
