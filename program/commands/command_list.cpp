@@ -112,10 +112,10 @@ void print_options(const lock_kind& lock, bool is_selection) {
   for (const lock_option& o : lock.options) {
     if (std::ranges::count(brief, o.name, &lock_option::name) > 0) continue;
     const std::string preset = o.preset.empty() ? "" : fmt::format("; default {}", o.preset);
-    print_columns(fmt::format("  options.{}:  {} ({}{})\n", o.name, o.help, o.values, preset));
+    print_columns(fmt::format("  options.{} ({}{})\n      {}\n", o.name, o.values, preset, o.help));
   }
   if (brief.empty()) return;
-  print_columns(fmt::format("  library options:  {} (see lockmark list {})\n",
+  print_columns(fmt::format("  library options: {} (see lockmark list {})\n",
                             joined(brief, &lock_option::name), lock.name));
 }
 
@@ -135,16 +135,14 @@ void print_text(const std::vector<const lock_kind*>& locks, bool is_selection) {
 // The features that matter most in choosing a lock.
 std::string main_features(const lock_kind& lock) {
   constexpr std::array shown{
-      std::pair{feature::lease, "lease"}, std::pair{feature::fencing_token, "token"},
-      std::pair{feature::fair, "fair"}, std::pair{feature::reentrant, "reentrant"},
-      std::pair{feature::shared, "shared"}};
-  std::string text = lock.has.has(feature::optimistic)    ? "optimistic"
-                     : lock.has.has(feature::server_wait) ? "waits"
-                                                          : "polls";
+      std::pair{feature::lease, "lease"},   std::pair{feature::fencing_token, "token"},
+      std::pair{feature::fair, "fair"},     std::pair{feature::reentrant, "reentrant"},
+      std::pair{feature::shared, "shared"}, std::pair{feature::optimistic, "optimistic"}};
+  std::vector<std::string_view> found;
   for (const auto& [bit, name] : shown) {
-    if (lock.has.has(bit)) text += fmt::format(" {}", name);
+    if (lock.has.has(bit)) found.emplace_back(name);
   }
-  return text;
+  return found.empty() ? "-" : joined(found);
 }
 
 void print_one_line_each(const std::vector<const lock_kind*>& locks) {
