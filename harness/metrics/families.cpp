@@ -44,7 +44,7 @@ struct moment {
 // its series have the bucket +Inf only, and a quantile over the sum of outcomes is of all attempts.
 void add_acquires(family_builder& p, const moment& m) {
   p.histogram("lockmark_acquire_duration_seconds",
-              "Acquire latency, measured from the scheduled start (response) or the first request "
+              "Latency, measured from the scheduled start (response) or the first request "
               "(service). Attempts that were not granted count as +Inf.");
   const run::tally& counts = m.totals.counts;
   const std::uint64_t in_doubt = counts[counter::doubt_deadline] + counts[counter::doubt_lost] +
@@ -80,7 +80,7 @@ void add_durations(family_builder& p, const moment& m) {
 
 void add_waits(family_builder& p, const moment& m) {
   p.counter("lockmark_wait_seconds_total",
-            "Response time of all attempts, divided into queued, held, releasing and free.");
+            "Latency of all attempts, divided into queued, held, releasing and free.");
   const waits::split all = m.found.waits.all();
   for (const waits::part part : waits::all_parts) {
     p.add({{"part", std::string(waits::name_of(part))}}, all[part] / 1e9);
