@@ -1,7 +1,8 @@
 lockmark_library(lm_gate_decision OPTIMIZE O1 ALSO_IN_DEBUG
   SOURCES decision/counts.cpp decision/decision.cpp decision/error_rates.cpp decision/hypothesis.cpp
     decision/large_effects.cpp decision/latencies.cpp decision/pooled.cpp decision/rank_shift.cpp
-    decision/samples.cpp decision/session.cpp decision/session_conclusion.cpp
+    decision/metric_names.cpp decision/samples.cpp decision/session.cpp
+    decision/session_conclusion.cpp
   USES lm_stats lm_report lm_run)
 lockmark_library(lm_gate OPTIMIZE Og
   SOURCES gate_command.cpp bench/gate_bench.cpp bench/gate_bench_setup.cpp bench/gate_progress.cpp
@@ -9,7 +10,8 @@ lockmark_library(lm_gate OPTIMIZE Og
     evidence/block_log.cpp evidence/candidate_checks.cpp evidence/identity.cpp evidence/metrics.cpp
     evidence/resource_check.cpp evidence/side_changes.cpp evidence/slow_candidate.cpp
     report/exports.cpp report/history.cpp report/outcome.cpp report/outcome_data.cpp
-    report/prometheus.cpp report/trend.cpp
+    report/outcome_reasons.cpp report/outcome_sheet.cpp report/outcome_tables.cpp
+    report/outcome_output.cpp report/prometheus.cpp report/trend.cpp
   USES lm_gate_decision lm_runner)
 
 lockmark_test(gate_test
@@ -18,7 +20,7 @@ lockmark_test(gate_test
     decision/session_test.cpp evidence/block_log_test.cpp evidence/candidate_checks_test.cpp
     evidence/identity_test.cpp evidence/metrics_test.cpp evidence/resource_check_test.cpp
     evidence/side_changes_test.cpp evidence/slow_candidate_test.cpp report/history_test.cpp
-    report/outcome_test.cpp report/prometheus_test.cpp
+    decision/metric_names_test.cpp report/outcome_test.cpp report/prometheus_test.cpp
   USES lm_gate lm_metrics_testing lm_sample_result LABELS unit)
 lockmark_test(gate_simulation_test
   SOURCES decision/session_simulation_test.cpp USES lm_gate LABELS simulation)

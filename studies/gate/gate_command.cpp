@@ -23,6 +23,7 @@
 #include "studies/gate/bench/gate_bench.hpp"
 #include "studies/gate/bench/stored_baseline.hpp"
 #include "studies/gate/bench/user_commit.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/report/exports.hpp"
 #include "studies/gate/report/history.hpp"
@@ -145,8 +146,10 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
 void check_metric(const char* option, const std::string& name, const config::job& job) {
   const auto known = gate::metrics_of(job, true);
   if (std::ranges::find(known, name, &gate::metric::name) != known.end()) return;
-  throw usage_error("{}: unknown metric {}; choose from {}", option, config::in_quotes(name),
-                    joined(known, &gate::metric::name));
+  throw usage_error(
+      "{}: unknown metric {}; choose from {}", option,
+      config::in_quotes(gate::option_name_of(name)),
+      joined(known, [](const gate::metric& m) { return gate::option_name_of(m.name); }));
 }
 
 std::map<std::string, double> tolerances(const std::vector<std::string>& texts,
@@ -154,17 +157,16 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts,
   std::map<std::string, double> all;
   for (const std::string& text : texts) {
     const auto equals = std::min(text.find('='), text.size());
-    check_metric("--tolerate", text.substr(0, equals), job);
+    const std::string name = gate::released_name(text.substr(0, equals));
+    check_metric("--tolerate", name, job);
     std::string share = text.substr(std::min(equals + 1, text.size()));
     if (share.ends_with('%')) share.pop_back();
     const auto percent = config::parse_number(share);
     if (!percent || *percent < 0 || *percent > 1000) {
-      throw usage_error(
-          "--tolerate: expected METRIC=SHARE, such as acquire_p99=20%, "
-          "not {}",
-          config::in_quotes(text));
+      throw usage_error("--tolerate: expected METRIC=SHARE, such as p99=20%, not {}",
+                        config::in_quotes(text));
     }
-    all[text.substr(0, equals)] = *percent / 100;
+    all[name] = *percent / 100;
   }
   return all;
 }
@@ -220,6 +222,7 @@ gate_plan plan_of(gate_options& g) {
   if (!g.against.empty() && !g.baseline.empty()) {
     throw usage_error("--against and --baseline cannot be used together");
   }
+  for (std::string& name : g.compared) name = gate::released_name(name);
   gate_plan plan{.job = job_or_replay(g.job, g)};
   gate_side common;
   common.program = this_lockmark;

@@ -43,10 +43,10 @@ class gated_project : public testing::Test {
 };
 
 TEST_F(gated_project, a_slower_client_fails_and_both_clients_restart_for_each_round) {
-  const ended e = shell(fmt::format("{} {} {} --metrics acquire_p50", short_gate,
+  const ended e = shell(fmt::format("{} {} {} --metrics P50 --tolerate p50=6%", short_gate,
                                     client("baseline", "0.005"), client("candidate", "0.03")));
   EXPECT_EQ(e.status, 1) << e.out << e.err;
-  EXPECT_THAT(e.out, HasSubstr("acquire_p50: worse by"));
+  EXPECT_THAT(e.out, testing::ContainsRegex("p50 is [^\n]* times slower"));
   const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
   EXPECT_LT(session.at("pairs"), 40);
   EXPECT_GE(starts_of("baseline"), session.at("rounds"));
@@ -59,8 +59,8 @@ TEST_F(gated_project, a_client_that_cannot_fill_its_blocks_is_a_regression) {
       shell(fmt::format("{} {} {} --set stop.at_most=1s", short_gate + std::string("--quick"),
                         client("baseline", "0"), client("candidate", "0.5")));
   EXPECT_EQ(e.status, 1) << e.out << e.err;
-  EXPECT_THAT(e.out, AllOf(HasSubstr("acquire_p50: worse by at least"),
-                           HasSubstr("too slow to fill"), HasSubstr("stopped early")));
+  EXPECT_THAT(e.out, AllOf(HasSubstr("p50 is at least"), HasSubstr("too slow to fill"),
+                           HasSubstr("stopped early")));
   EXPECT_LE(read_json(only_folder(dir_ / "runs") / "gate.json").at("rounds"), 5);
 }
 
@@ -79,7 +79,7 @@ TEST_F(gated_project, an_added_round_trip_fails_in_a_few_pairs_of_one_process) {
       "--candidate client=ping.py",
       LOCKMARK_SOURCE));
   EXPECT_EQ(e.status, 1) << e.out << e.err;
-  EXPECT_THAT(e.out, HasSubstr("the server counted 6 commands per grant instead of 5"));
+  EXPECT_THAT(e.out, HasSubstr("6 server commands per lock, up from 5"));
   const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
   EXPECT_LE(session.at("pairs"), 8);
   EXPECT_LT(session.at("rounds"), session.at("pairs"));

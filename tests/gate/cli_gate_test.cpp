@@ -62,8 +62,8 @@ TEST_F(gate_command, sees_one_more_command_in_one_pair) {
                         "--candidate", "options.release=compare_then_del", "--quick", "--junit",
                         junit, "--history", history, "--otava", csv, "--format", "md"});
   EXPECT_EQ(e.status, 1) << e.err;
-  EXPECT_THAT(e.out, AllOf(HasSubstr("REGRESSION"), HasSubstr("| commands_per_acquire | 2.000 | "
-                                                              "3.000 | +50.0 % | exact |")));
+  EXPECT_THAT(e.out, AllOf(HasSubstr("REGRESSION"), HasSubstr("| commands | 2.000 | "
+                                                              "3.000 | +50 % | exact |")));
   const auto session = read_json(only_folder(out()) / "gate.json");
   EXPECT_EQ(session.at("pairs"), 1);
   EXPECT_EQ(session.at("verdict"), "REGRESSION");
@@ -121,7 +121,7 @@ TEST_F(gate_command, finds_a_delay) {
            words{"--baseline", "rtt=1ms", "--candidate", "rtt=20ms", "--metrics", "acquire_p50"});
   EXPECT_EQ(e.status, 1) << e.out << e.err;
   EXPECT_THAT(e.out, AllOf(StartsWith("gate uncontended: REGRESSION\n"),
-                           HasSubstr("acquire_p50: worse by")));
+                           testing::ContainsRegex("p50 is (worse by|[^\n]* times slower)")));
 }
 
 // On the same machine the gate fails, on another one it only warns; a run of another job is
@@ -182,7 +182,7 @@ TEST_F(gate_command, explains_what_it_cannot_do) {
                "--against and --baseline cannot be used together");
   expect_error(memory + words{"--candidate", "hold=x"}, "hold: expected");
   expect_error(memory + words{"--candidate", "hold=1ms", "--metrics", "p42"},
-               "--metrics: unknown metric 'p42'; choose from acquire_p50,");
+               "--metrics: unknown metric 'p42'; choose from p50,");
   expect_error(memory + words{"--candidate", "hold=1ms", "--tolerate", "throughput=much"},
                "--tolerate: expected METRIC=SHARE");
   expect_error(memory + words{"--candidate", "hold=1ms", "--fail", "p99=20ms"}, "--fail: expected");
@@ -198,7 +198,7 @@ TEST_F(gate_command, explains_what_it_cannot_do) {
 TEST_F(gate_command, needs_enough_attempts_for_a_quantile) {
   expect_error({"contended", "--on", "memory:", "--set", "lock=memory/lock", "--set", "hold=50ms",
                 "--candidate", "lease=20s", "--block", "500ms", "--quiet"},
-               "acquire_p99 needs 368 attempts per run, but the ");
+               "p99 needs 368 attempts per run, but the ");
 }
 
 // A run that breaks a limit fails, in JUnit as well; one that certainly will ends early.

@@ -149,12 +149,7 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
       return std::move(done.written);
     throw run_failure(fmt::format("the {}'s run failed: {}", side.what.name, done.result.why));
   }
-  const real_clock clock;
-  const time_point began = clock.now();
-  const auto show = [&] {
-    const auto elapsed = std::chrono::duration<double>(clock.now() - began).count();
-    runner_.announce(block.row, fmt::format("running for {:.0f} s", elapsed));
-  };
+  const auto show = [this, pair] { show_progress(pair); };
   show();
   report::recorded_run done = side.process->measure(plan_.seed + pair, show);
   runner_.clear_progress();
@@ -385,9 +380,17 @@ void gate_bench::end_pair(const report::recorded_run& candidate) {
   if (const auto failure = checks_.failure()) session_->fail(*failure);
 }
 
+void gate_bench::show_progress(std::size_t pair) {
+  const bool looks_worse = session_ && session_->is_far_worse_so_far();
+  runner_.announce("gate", fmt::format("{}, {}: {}", place_text(pair),
+                                       time_left(to_seconds(real_clock{}.now() - began_)),
+                                       looks_worse ? "the candidate looks much worse"
+                                                   : "no clear difference yet"));
+}
+
 // Shows the changes in the last pair.
 void gate_bench::tell(const std::vector<double>& baseline, const std::vector<double>& candidate) {
-  runner_.say(progress_.add_pair(place_text(session_->pairs()), metrics_, baseline, candidate));
+  runner_.log(progress_.add_pair(place_text(session_->pairs()), metrics_, baseline, candidate));
   runner_.publish(progress_.output(outcome_.baseline, outcome_.candidate));
 }
 
@@ -396,9 +399,8 @@ gate::outcome gate_bench::measure() {
   if (plan_.stored.empty()) start(baseline_);
   runner_.ledger().begin();
   runner_.save_index();
-  const real_clock clock;
-  const time_point began = clock.now();
-  runner_.say(fmt::format("seed {}", plan_.seed));
+  began_ = real_clock{}.now();
+  runner_.log(fmt::format("seed {}", plan_.seed));
   while (!spoiled_ && (!session_ || session_->wants_more())) {
     replays_ = can_replay(session_ ? session_->pairs() + 1 : 1);
     try {
@@ -419,7 +421,7 @@ gate::outcome gate_bench::measure() {
   if (!session_) session_.emplace(std::vector<gate::metric>{});
   if (spoiled_ && candidate_failed_) session_->fail(*spoiled_);
   if (spoiled_ && !candidate_failed_) session_->spoil(*spoiled_);
-  return conclude(std::chrono::duration<double>(clock.now() - began).count());
+  return conclude(to_seconds(real_clock{}.now() - began_));
 }
 
 gate::outcome gate_bench::conclude(double took_s) const {

@@ -76,6 +76,7 @@ class gate_bench {
   bool fails_by_hangs(const report::recorded_run& hung);
   bool ends_session(const report::recorded_run& run, used_side& side);
   void end_pair(const report::recorded_run& candidate);
+  void show_progress(std::size_t pair);
   void tell(const std::vector<double>& baseline, const std::vector<double>& candidate);
   gate::outcome conclude(double took_s) const;
 
@@ -108,6 +109,7 @@ class gate_bench {
   gate::baseline_pace baseline_pace_;
   gate::block_log log_;
   gate_progress progress_;
+  time_point began_{};
   std::vector<std::string> notes_;
   gate::outcome outcome_;
 };

@@ -12,6 +12,7 @@
 #include "harness/stats/median.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
 #include "studies/gate/decision/latencies.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -49,7 +50,7 @@ void drop_rare_operations(std::vector<gate::metric>& metrics,
     const bool is_rare = std::ranges::any_of(runs, [&](const report::recorded_run* run) {
       return report::operation_of(*run, operation).content.at("samples") < needed;
     });
-    if (is_rare) dropped.push_back(m.name);
+    if (is_rare) dropped.push_back(gate::label_of(m.name));
     return is_rare;
   });
   if (dropped.empty()) return;
@@ -109,7 +110,7 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
       throw usage_error("--metrics: cannot compare pooled_p99, because {}", why);
     }
     std::erase_if(metrics_, is_pooled_tail);
-    notes_.push_back(fmt::format("pooled_p99 was not compared, because {}", why));
+    notes_.push_back(fmt::format("pooled p99 was not compared, because {}", why));
   }
   if (by_name) return;
   const auto by_server = std::ranges::find(metrics_, true, &gate::metric::is_counted_by_server);
@@ -130,7 +131,7 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
   }
   if (by_server != metrics_.end()) metrics_.erase(by_server);
   if (why != nullptr) {
-    notes_.push_back(fmt::format("commands per grant were not compared, because {}", why));
+    notes_.push_back(fmt::format("commands were not compared, because {}", why));
   }
 }
 

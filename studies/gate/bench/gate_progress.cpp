@@ -4,6 +4,9 @@
 
 #include <utility>
 
+#include "harness/report/text.hpp"
+#include "studies/gate/decision/metric_names.hpp"
+
 namespace lockmark::cli {
 
 std::string gate_progress::add_pair(const std::string& name,
@@ -15,10 +18,10 @@ std::string gate_progress::add_pair(const std::string& name,
   std::vector<std::string> changes;
   for (std::size_t m = 0; m < metrics.size(); ++m) {
     if (metrics[m].is_pooled() && metrics.size() > 1) continue;
-    const std::string change = fmt::format("{:+.1f} %", 100 * (candidate[m] / baseline[m] - 1));
-    pairs_.columns.push_back({"", metrics[m].name});
+    const std::string change = report::ratio_change_text(candidate[m] / baseline[m]);
+    pairs_.columns.push_back({"", gate::label_of(metrics[m].name)});
     cells.push_back({change});
-    changes.push_back(fmt::format(" {} {}", metrics[m].name, change));
+    changes.push_back(fmt::format(" {} {}", gate::label_of(metrics[m].name), change));
   }
   pairs_.rows.insert(pairs_.rows.begin(), std::move(cells));
   return fmt::format("{}:{}", name, fmt::join(changes, ","));

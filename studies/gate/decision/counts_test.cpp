@@ -20,7 +20,7 @@ struct counted_session {
   conclusion run(std::uint64_t seed = 1) const {
     stats::random_source random(seed);
     session s({{.name = "acquire_p50"},
-               {.name = "server",
+               {.name = "server_commands_per_acquire",
                 .tolerated = 0.005,
                 .exact = true,
                 .is_counted_by_server = true,
@@ -47,8 +47,8 @@ TEST(gate_server_count, shows_an_added_command_in_three_pairs) {
   const conclusion c = counted_session{.added = 1}.run();
   EXPECT_EQ(c.how, decision::regression);
   EXPECT_EQ(c.pairs, 3U);
-  EXPECT_THAT(c.reasons,
-              testing::ElementsAre("server: the server counted 6 commands per grant instead of 5"));
+  EXPECT_THAT(c.reasons, testing::ElementsAre(
+                             "server_commands_per_acquire: 6 server commands per lock, up from 5"));
 }
 
 TEST(gate_server_count, neither_fails_nor_delays_a_session_because_of_other_traffic) {
@@ -69,7 +69,7 @@ TEST(gate_server_count, shows_an_added_command_despite_some_other_traffic) {
 TEST(gate_server_count, is_left_out_if_one_of_two_servers_has_other_traffic) {
   const conclusion c = counted_session{.candidate_traffic = 3, .shares_server = false}.run();
   EXPECT_EQ(c.how, decision::pass);
-  EXPECT_THAT(c.notes, testing::Contains(testing::HasSubstr("server was not compared")));
+  EXPECT_THAT(c.notes, testing::Contains(testing::HasSubstr("server commands was not compared")));
 }
 
 TEST(gate_client_count, ignores_a_keep_alive_in_a_short_block) {

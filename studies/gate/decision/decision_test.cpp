@@ -109,9 +109,7 @@ TEST(gate_bounds, that_are_already_worse_are_a_regression) {
   const conclusion c = with_doubts(2, {}, timed_out);
   EXPECT_EQ(c.how, decision::regression);
   EXPECT_LE(c.pairs, 10U);
-  EXPECT_THAT(c.reasons,
-              ElementsAre("acquire_p99: worse by at least a factor of 3.0, which exceeds the "
-                          "tolerance of 5.0 %"));
+  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99: at least 3.0 times slower"));
   EXPECT_EQ(with_doubts(2, generator_limited, {}).how, decision::regression);
 }
 

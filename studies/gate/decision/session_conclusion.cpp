@@ -7,8 +7,10 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/report/text.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/decision/large_effects.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
@@ -20,12 +22,18 @@ std::string percent(double share) {
 
 // The size of a worsening, as the table's change column shows it.
 std::string size_text(const metric& m, double effect) {
+  if (effect >= 1) return "a factor of " + report::times_text(1 + effect);
   return percent(std::abs(change_of(m, effect)));
 }
 
-// "80" or "2.5"
-std::string factor_text(double factor) {
-  return fmt::format("{:.{}f}", factor, factor < 10 ? 1 : 0);
+// "2", or "2.05" if some acquires needed more.
+std::string per_lock_text(double count) {
+  return fmt::format("{:g}", std::round(1000 * count) / 1000);
+}
+
+const char* worse_word(const metric& m) {
+  if (m.higher_is_better) return "lower";
+  return m.name.ends_with("_per_acquire") ? "higher" : "slower";
 }
 
 // The logarithm of each round's control, if it has one.
@@ -126,15 +134,18 @@ std::string session::why_undecided(const finding& f, std::size_t index) const {
 std::string session::why_worse(const finding& f, std::size_t index) const {
   const bool at_least =
       std::ranges::any_of(pair_differences(f.of, index, all_), &difference::may_be_higher);
-  const bool is_manifold = f.shown.effect >= 2;
-  std::string why = fmt::format("worse by {}{}", at_least ? "at least " : "",
-                                is_manifold ? "a factor of " + factor_text(1 + f.shown.effect)
-                                            : size_text(f.of, f.shown.effect));
-  // The tolerance applies to the ratio of the worse value to the better one.
-  if (f.of.higher_is_better && !is_manifold) {
-    why += fmt::format(" (the baseline is {} higher)", percent(f.shown.effect));
+  const std::string bound = at_least ? "at least " : "";
+  std::string why;
+  if (f.shown.effect >= 1) {
+    why = fmt::format("{}{} times {}", bound, report::times_text(1 + f.shown.effect),
+                      worse_word(f.of));
+  } else {
+    why = "worse by " + bound + size_text(f.of, f.shown.effect);
+    // The tolerance applies to the ratio of the worse value to the better one.
+    if (f.of.higher_is_better)
+      why += fmt::format(" (the baseline is {} higher)", percent(f.shown.effect));
+    why += fmt::format(", which exceeds the tolerance of {}", percent(f.of.tolerated));
   }
-  why += fmt::format(", which exceeds the tolerance of {}", percent(f.of.tolerated));
   if (f.of.is_pooled() && !large_effect_ &&
       !count_slow_blocks(f.of, index, all_).is_balanced(true)) {
     why += "; " + slow_blocks_text(f.of, index);
@@ -147,18 +158,14 @@ finding session::find_count(finding f, std::size_t index) const {
   f.how = decision::pass;
   if (is_exact_count_worse(index)) {
     f.how = decision::regression;
-    f.why = f.of.is_counted_by_server
-                ? fmt::format("the server counted {:.0f} commands per grant instead of {:.0f}",
-                              f.candidate, f.baseline)
-                : fmt::format(
-                      "the count increased; it is deterministic, so one {} is enough to show a "
-                      "regression",
-                      all_.is_paired ? "pair" : "run");
     // One block can decide, and then the medians would not show why.
-    if (f.shown.effect <= f.of.tolerated) {
-      f.why +=
-          fmt::format(" (the last block had {:.3f})", all_.candidate.back().back().values[index]);
-    }
+    const bool is_one_block = f.shown.effect <= f.of.tolerated;
+    const double count = is_one_block ? all_.candidate.back().back().values[index] : f.candidate;
+    const auto text = [&f](double n) {
+      return per_lock_text(f.of.is_counted_by_server ? std::round(n) : n);
+    };
+    f.why = fmt::format("{} {} per lock{}, up from {}", text(count), label_of(f.of.name),
+                        is_one_block ? " in the last block" : "", text(f.baseline));
   }
   f.suspicious = f.shown.effect > f.of.tolerated;
   // Equal numbers do not prove a spread of zero, but here spread does not matter.
@@ -201,16 +208,17 @@ void session::add_finding(std::size_t index, conclusion& c) const {
   if (is_varying_count && f.how == decision::inconclusive && is_dispensable(f.of, index)) {
     c.notes.push_back(fmt::format(
         "{} was not compared, because retries or other traffic on the server made it vary",
-        f.of.name));
+        label_of(f.of.name)));
     return;
   }
   if (is_varying_count && f.how != decision::inconclusive) {
-    c.notes.push_back(
-        fmt::format("{} includes retries and any other traffic on the server", f.of.name));
+    c.notes.push_back(fmt::format("{} includes retries and any other traffic on the server",
+                                  label_of(f.of.name)));
   }
   if (f.of.is_pooled() && f.how == decision::pass && f.suspicious) {
-    c.notes.push_back(fmt::format("{} is worse by {}, but chance can explain that: {}", f.of.name,
-                                  size_text(f.of, f.shown.effect), slow_blocks_text(f.of, index)));
+    c.notes.push_back(fmt::format("{} is worse by {}, but chance can explain that: {}",
+                                  label_of(f.of.name), size_text(f.of, f.shown.effect),
+                                  slow_blocks_text(f.of, index)));
   }
   c.metrics.push_back(std::move(f));
 }
@@ -228,8 +236,8 @@ std::optional<assessment> session::control(bool& differs) const {
 
 void session::judge(conclusion& c, bool disturbed) const {
   if (c.violations > 0) {
-    c.reasons.push_back(fmt::format("the candidate violated mutual exclusion: {} violation{}",
-                                    c.violations, c.violations == 1 ? "" : "s"));
+    c.reasons.push_back(fmt::format("the candidate violated mutual exclusion: {}",
+                                    counted(c.violations, "violation")));
   }
   if (failed_) c.reasons.push_back(*failed_);
   const bool worthless = disturbed || spoiled_;
@@ -257,10 +265,10 @@ void session::judge(conclusion& c, bool disturbed) const {
 void session::explain_early_stop(conclusion& c) const {
   if (large_effect_) {
     const metric& m = metrics_[*large_effect_];
-    c.notes.push_back(
-        fmt::format("the gate stopped early, because {} was at least {} times worse in every block "
-                    "of the candidate than in any of the baseline",
-                    m.name, factor_text(gap_between_sides(m, *large_effect_, all_))));
+    c.notes.push_back(fmt::format(
+        "the gate stopped early, because {} was at least {} times worse in every block "
+        "of the candidate than in any of the baseline",
+        label_of(m.name), report::times_text(gap_between_sides(m, *large_effect_, all_))));
   }
   for (finding& f : c.metrics) {
     if (f.how != decision::inconclusive) continue;
@@ -276,8 +284,8 @@ conclusion session::conclude() const {
   c.stored = stored_runs_;
   c.violations = violations_in(all_.candidate);
   if (const std::uint64_t of_baseline = violations_in(all_.baseline); of_baseline > 0) {
-    c.notes.push_back(fmt::format("the baseline itself violated mutual exclusion: {} violation{}",
-                                  of_baseline, of_baseline == 1 ? "" : "s"));
+    c.notes.push_back(fmt::format("the baseline itself violated mutual exclusion: {}",
+                                  counted(of_baseline, "violation")));
   }
   if (stored_runs_ >= least_stored && stored_processes_ < least_stored) {
     c.notes.push_back(fmt::format(
@@ -294,7 +302,7 @@ conclusion session::conclude() const {
   if (differs && c.control) {
     const std::string change =
         fmt::format("the in-memory control lock was {} {} in the candidate's runs",
-                    size_text({"control", true}, c.control->effect),
+                    percent(std::abs(change_of({"control", true}, c.control->effect))),
                     c.control->effect > 0 ? "slower" : "faster");
     if (trusts_control_) {
       c.reasons.push_back("machine conditions differed between the two sides: " + change);

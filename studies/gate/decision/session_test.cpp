@@ -60,7 +60,7 @@ TEST(gate_large_effect, of_the_throughput_needs_three_rounds_and_leaves_other_me
   EXPECT_EQ(c.rounds, 3U);
   EXPECT_EQ(c.pairs, 5U);
   EXPECT_EQ(finding_of(c, "total_throughput").how, decision::regression);
-  EXPECT_THAT(c.notes, Contains(HasSubstr("stopped early, because throughput was at least")));
+  EXPECT_THAT(c.notes, Contains(HasSubstr("stopped early, because TPS was at least")));
   EXPECT_TRUE(finding_of(c, "acquire_p50").is_cut_short);
   EXPECT_EQ(finding_of(c, "acquire_p50").why,
             "not decided, because the gate stopped early, after 5 pairs");
@@ -143,7 +143,8 @@ TEST(gate_counters, end_the_session_at_once) {
   const conclusion c = s.run(random);
   EXPECT_EQ(c.how, decision::regression);
   EXPECT_EQ(c.pairs, 1U);
-  EXPECT_THAT(c.reasons, Contains(HasSubstr("commands_per_acquire: the count increased")));
+  EXPECT_THAT(c.reasons,
+              Contains(HasSubstr("commands_per_acquire: 150 commands per lock, up from 100")));
 }
 
 TEST(gate_counters, alone_need_no_other_pair) {

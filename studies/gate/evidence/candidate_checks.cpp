@@ -1,5 +1,6 @@
 #include "studies/gate/evidence/candidate_checks.hpp"
 
+#include "harness/base/strings.hpp"
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
@@ -153,14 +154,16 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
   }
   if (covers_all_calls(limit)) {
     const std::string text =
-        fmt::format("{} of the candidate's {} calls failed", errors.failed, errors.calls);
+        fmt::format("{} of the candidate's {} calls failed", with_separators(errors.failed),
+                    with_separators(errors.calls));
     if (limit.is_broken_by(errors.rate())) return with(state::refuted, text);
     if (has_enough_calls(limit, errors.calls)) return with(state::proven, text);
     return with(state::unknown, text + ", but these are too few calls to show such a rate");
   }
   if (attempts.calls > 0) {
     const std::string text = fmt::format("{} of the candidate's {} attempts were granted",
-                                         attempts.calls - attempts.failed, attempts.calls);
+                                         with_separators(attempts.calls - attempts.failed),
+                                         with_separators(attempts.calls));
     if (limit.is_broken_by(share_granted(attempts))) return with(state::refuted, text);
     if (attempts.calls < attempts_to_meet(limit))
       return with(state::unknown, text + ", but these are too few to show such a rate");
@@ -184,7 +187,8 @@ std::string candidate_checks::errors_text() const {
   const error_count& own = errors_.candidate();
   return fmt::format(
       "error_rate: {:.3g} % of the candidate's calls failed ({} of {}){}; most common error: {}",
-      100 * own.rate(), own.failed, own.calls, against(errors_.baseline()), own.top_error);
+      100 * own.rate(), with_separators(own.failed), with_separators(own.calls),
+      against(errors_.baseline()), own.top_error);
 }
 
 std::string candidate_checks::losses_text() const {
@@ -192,7 +196,8 @@ std::string candidate_checks::losses_text() const {
   return fmt::format(
       "lost locks: {:.3g} % of the candidate's releases and renewals found the lock no longer held "
       "({} of {}){}",
-      100 * own.rate(), own.failed, own.calls, against(losses_.baseline()));
+      100 * own.rate(), with_separators(own.failed), with_separators(own.calls),
+      against(losses_.baseline()));
 }
 
 std::optional<std::string> candidate_checks::failure() const {

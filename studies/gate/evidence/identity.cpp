@@ -82,7 +82,7 @@ void compare_protocols(const side_identity& baseline, const side_identity& candi
                        conclusion& c) {
   if (baseline.calls_through_pipe && candidate.calls_through_pipe) {
     c.notes.emplace_back(
-        "both sides get a request for each call, so a change in throughput appears smaller than it "
+        "both sides get a request for each call, so a change in TPS appears smaller than it "
         "is");
   }
   const side_identity& other = baseline.calls_through_pipe ? candidate : baseline;

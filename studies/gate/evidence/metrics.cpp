@@ -15,6 +15,7 @@
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
 #include "studies/gate/decision/counts.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 
 namespace lockmark::gate {
@@ -67,7 +68,7 @@ optional_number read(std::string_view metric, const report::recorded_run& whole,
     throw usage_error(
         "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
         "metric (--metrics)",
-        metric, stats::samples_needed(f.q), who, *r.too_few);
+        option_name_of(metric), stats::samples_needed(f.q), who, *r.too_few);
   }
   if (!r.value) return std::nullopt;
   if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
@@ -213,7 +214,7 @@ const report::figure& figure_of(std::string_view metric) {
 }
 
 std::string known_metric_names() {
-  return joined(known_metrics(true), &metric::name);
+  return joined(known_metrics(true), [](const metric& m) { return option_name_of(m.name); });
 }
 
 bool nobody_waits(const config::job& job) {
@@ -237,7 +238,7 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
       throw usage_error(
           "--metrics: {} did not report {}, because that metric does not apply to this job and "
           "lock",
-          who, m.name);
+          who, option_name_of(m.name));
     }
   }
   return all;
@@ -256,7 +257,7 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
     if (!found) {
       throw usage_error(
           "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",
-          m.name, who, run.name);
+          option_name_of(m.name), who, run.name);
     }
     b.values.push_back(m.exact && m.is_counted_by_server
                            ? without_overhead(*found, b.grants, clients_of(about))

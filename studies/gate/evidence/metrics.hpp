@@ -35,7 +35,7 @@ std::string_view typical_name(std::string_view metric);
 // REQUIRES: metric_named() finds it.
 const report::figure& figure_of(std::string_view metric);
 
-// "acquire_p50, acquire_p99, ..."
+// "p50, p99, ..."
 std::string known_metric_names();
 
 // True if every client of the job has its own key, so that each acquire costs the same.

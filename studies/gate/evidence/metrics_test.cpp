@@ -81,7 +81,7 @@ TEST(gate_metrics, need_enough_attempts) {
     entry["value_ns"] = nullptr;
   }
   EXPECT_THAT(sentence_of([&] { value_of("acquire_p99", run, "the candidate"); }),
-              HasSubstr("acquire_p99 needs 368 attempts per run, but the candidate had 120"));
+              HasSubstr("p99 needs 368 attempts per run, but the candidate had 120"));
 }
 
 // A p99 among timed-out attempts, and what a slow harness leaves: values in doubt.

@@ -52,7 +52,7 @@ TEST(gate_history, keeps_its_records_among_damaged_lines) {
     ASSERT_FALSE(records.empty());
     EXPECT_EQ(records.back().commit, "a\n\"b");
     EXPECT_EQ(records.back().candidate_values.at("acquire_p50"), value);
-    EXPECT_THAT(report::render(output_of(records), "text"), HasSubstr("acquire_p50"));
+    EXPECT_THAT(report::render(output_of(records), "text"), HasSubstr("\np50 "));
   }
 }
 
@@ -108,10 +108,10 @@ TEST(gate_trend, shows_paired_changes_and_none_for_what_was_not_measured) {
   const report::output trend = output_of(
       parse_history(history_line(session_with("a", {{"acquire_p99", 7}})) + history_line(last)));
   const std::string text = report::render(trend, "text", {100});
-  EXPECT_THAT(text, AllOf(testing::ContainsRegex("acquire_p99 +7 ns +not measured +- [^%\n]*\n"),
-                          testing::ContainsRegex("throughput +100/s +100/s +- [^%\n]*-50.0 %"),
-                          HasSubstr("100/s (-50.0 %)")));
-  EXPECT_THAT(report::render(trend, "html"), HasSubstr("throughput, paired"));
+  EXPECT_THAT(text, AllOf(testing::ContainsRegex("p99 +7 ns +not measured +- [^%\n]*\n"),
+                          testing::ContainsRegex("TPS +100/s +100/s +- [^%\n]*2.0x lower"),
+                          HasSubstr("100/s (2.0x lower)")));
+  EXPECT_THAT(report::render(trend, "html"), HasSubstr("TPS, paired"));
 }
 
 TEST(gate_trend, follows_a_lock_across_ports_and_escapes_its_text) {
@@ -122,7 +122,7 @@ TEST(gate_trend, follows_a_lock_across_ports_and_escapes_its_text) {
       parse_history(history_line(session_with("0123456789abcdef", {{"acquire_p50", 1e6}})) +
                     history_line(slower)));
   EXPECT_THAT(report::render(trend, "text", {100}),
-              AllOf(HasSubstr("acquire_p50  1.0 ms  2.0 ms  +100.0 %  ▄█"), HasSubstr("0123456 "),
+              AllOf(HasSubstr("p50     1.0 ms  2.0 ms  2.0x higher  ▄█"), HasSubstr("0123456 "),
                     HasSubstr("1 of 2 sessions found a regression"), Not(HasSubstr("\033"))));
   EXPECT_THAT(report::render(trend, "html"), AllOf(HasSubstr("<circle"), Not(HasSubstr("<b>"))));
 }

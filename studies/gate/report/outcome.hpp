@@ -62,6 +62,8 @@ verdicts::ledger ledger_of(const outcome& o);
 // The ledger of something that has only this result, such as one metric.
 verdicts::ledger ledger_of(decision how, std::uint64_t pairs, const std::string& why);
 
+verdicts::verdict verdict_of_metric(const finding& f, bool only_warns);
+
 // "PASS", "REGRESSION", "INCONCLUSIVE"; "WARNING" for a regression that only warns.
 std::string verdict_of(const outcome& o, const verdicts::verdict& v);
 

@@ -66,12 +66,12 @@ TEST(gate_outcome, has_the_verdict_first) {
   EXPECT_THAT(outcome_text(made(3)), StartsWith("gate contended: REGRESSION\n"));
   EXPECT_THAT(
       outcome_text(made(3)),
-      AllOf(HasSubstr(
-                "1 pair in 75 s, seed 7; in-memory control lock +0.0 % (no confidence interval)"),
-            HasSubstr("n/a (1 pair)"), Not(HasSubstr("?"))));
+      AllOf(
+          HasSubstr("1 pair in 75 s, seed 7; in-memory control lock 0 % (no confidence interval)"),
+          HasSubstr("n/a (1 pair)"), Not(HasSubstr("?"))));
   EXPECT_THAT(outcome_text(made()), AllOf(HasSubstr(" .. "), Not(HasSubstr("n/a"))));
   EXPECT_THAT(outcome_text(made()),
-              AllOf(HasSubstr("110 us"), HasSubstr("15000/s"), HasSubstr("100 %")));
+              AllOf(HasSubstr("110 us"), HasSubstr("15,000/s"), HasSubstr("100 %")));
 }
 
 TEST(gate_outcome, ends_with_the_status_of_its_verdict) {
@@ -106,7 +106,7 @@ TEST(gate_markdown, is_short_and_no_name_is_taken_for_markup) {
   o.candidate = "a|b <script>";
   const std::string text = report::render(output_of(o), "md");
   EXPECT_THAT(text, AllOf(HasSubstr("lockmark gate contended: REGRESSION"),
-                          HasSubstr("| commands_per_acquire | 2.000 | 3.000 | +50.0 % | exact |"),
+                          HasSubstr("| commands | 2.000 | 3.000 | +50 % | exact |"),
                           Not(HasSubstr("<script>"))));
   EXPECT_LT(text.size(), report::most_markdown_bytes);
 }
@@ -125,7 +125,7 @@ TEST(gate_junit, fails_for_a_regression_and_skips_what_is_inconclusive) {
 TEST(gate_output, fits_80_columns_with_all_its_numbers) {
   const std::string text = report::render(output_of(made(3)), "text", {80});
   report::expect_lines_fit(text, 80);
-  EXPECT_THAT(text, AllOf(HasSubstr("15000/s"), HasSubstr("+50.0 %"), HasSubstr("detectable"),
+  EXPECT_THAT(text, AllOf(HasSubstr("15,000/s"), HasSubstr("+50 %"), HasSubstr("detectable"),
                           HasSubstr("exact")));
 }
 
@@ -157,13 +157,14 @@ TEST(gate_output, states_what_a_pass_could_have_missed) {
   EXPECT_EQ(missed_text(made(3)), "");
 }
 
-TEST(gate_output, explains_a_change_that_differs_from_the_ratio_of_the_medians) {
+TEST(gate_output, has_columns_that_agree_with_the_change_and_keeps_the_medians) {
   outcome o = made();
   finding& throughput = o.found.metrics[2];
   throughput.baseline = 341;
   throughput.candidate = 349;
   throughput.shown.effect = 0.048;
-  EXPECT_THAT(outcome_text(o), AllOf(HasSubstr("-4.6 %"), HasSubstr("throughput +2.3 %")));
+  EXPECT_THAT(outcome_text(o), AllOf(testing::ContainsRegex("341/s +325/s +-4.6 %"),
+                                     testing::ContainsRegex("341/s +349/s")));
 }
 
 TEST(gate_output, of_an_incomplete_side_is_invalid) {
@@ -184,7 +185,10 @@ TEST(gate_output, reads_the_files_of_every_release) {
     ++files;
     const std::string saved = read_input_file(entry.path(), max_result_bytes);
     const report::output result = output_of(read_outcome(saved, entry.path()));
-    report::expect_in_every_format(result, {"commands_per_acquire", "2026-12"});
+    report::expect_in_every_format(result, {"commands", "2026-12"});
+    for (const char* format : {"csv", "junit"}) {
+      EXPECT_THAT(report::render(result, format), HasSubstr("commands_per_acquire"));
+    }
     EXPECT_EQ(report::render(result, "json"), saved);
   }
   EXPECT_GE(files, 2);
@@ -194,6 +198,90 @@ TEST(gate_output, survives_a_damaged_file) {
   report::expect_survives_damage(
       report::render(output_of(made(3)), "json"),
       [](const std::string& text) { return output_of(read_outcome(text, "saved.json")); });
+}
+
+std::string one_screen_of(const outcome& o) {
+  std::string text = report::render(output_of(o), "text", {80, {}, true});
+  report::expect_lines_fit(text, 80);
+  EXPECT_LE(std::ranges::count(text, '\n'), 21) << text;
+  return text;
+}
+
+// The values are p99 and the success rate.
+outcome against_one_millisecond(const block& candidate) {
+  const std::vector<metric> all = known_metrics(true);
+  session s({all[1], all[3]});
+  pair p;
+  p.baseline.values = {1e6, 1};
+  p.candidate = candidate;
+  while (s.wants_more()) s.add(p);
+  outcome o = made();
+  o.found = s.conclude();
+  return o;
+}
+
+TEST(gate_brief, ends_with_the_verdict_and_its_cause) {
+  EXPECT_THAT(one_screen_of(made()),
+              AllOf(testing::EndsWith("\nPASS: no regression was found.\n"),
+                    testing::ContainsRegex("total TPS .* o +: +PASS"), Not(HasSubstr("missed"))));
+  EXPECT_THAT(
+      one_screen_of(made(3)),
+      AllOf(Not(HasSubstr("p99")),
+            testing::EndsWith(
+                "\nREGRESSION: 3 commands per lock, up from 2. Timings were not compared.\n")));
+  block slow;
+  slow.values = {106e6, 1};
+  EXPECT_THAT(one_screen_of(against_one_millisecond(slow)),
+              testing::EndsWith("\nREGRESSION: p99 is 106 times slower.\n"));
+}
+
+TEST(gate_brief, names_the_error_of_failing_acquires) {
+  block failing;
+  failing.values = {1e9, 0.97};
+  failing.doubts.resize(2);
+  failing.doubts[0].may_be_worse = true;
+  outcome o = against_one_millisecond(failing);
+  o.candidate_errors = {30, 1970, "RuntimeError: pool exhausted"};
+  EXPECT_THAT(one_screen_of(o),
+              testing::EndsWith(
+                  "REGRESSION: 3.0 % of the acquires now fail: RuntimeError: pool exhausted.\n"));
+}
+
+TEST(gate_brief, keeps_the_worst_of_many_metrics) {
+  outcome o = made();
+  finding open = o.found.metrics[0];
+  o.found.metrics.resize(40, open);
+  open.of.name = "pay.acquire_p99";
+  o.found.how = open.how = decision::inconclusive;
+  open.why = "results vary";
+  o.found.metrics.push_back(open);
+  o.found.reasons = {"pay.acquire_p99: results vary"};
+  EXPECT_THAT(one_screen_of(o),
+              AllOf(HasSubstr("verdict\npay.p99 "), HasSubstr("27 more metrics passed"),
+                    testing::EndsWith("\nINCONCLUSIVE: pay.p99: results vary.\n")));
+}
+
+TEST(gate_brief, keeps_a_reservation_among_many_notes) {
+  outcome o = made();
+  o.found.notes = {"a", "b", "c", "d", "e"};
+  o.checks.refute(verdicts::kind::advisory, std::string("a client starved"));
+  EXPECT_THAT(one_screen_of(o),
+              AllOf(HasSubstr("2 more notes"),
+                    testing::EndsWith("PASS with reservations: a client starved.\n")));
+}
+
+TEST(gate_brief, leaves_the_flaws_of_discarded_blocks_to_the_full_form) {
+  outcome o = made();
+  o.found.notes = {"4 blocks were discarded (INVALID: host stalls)"};
+  EXPECT_THAT(one_screen_of(o), HasSubstr("4 blocks were discarded (INVALID)\n"));
+  EXPECT_THAT(outcome_text(o), HasSubstr("host stalls"));
+}
+
+TEST(gate_page, draws_the_intervals_before_the_folded_statistics) {
+  const std::string page = report::render(output_of(made()), "html");
+  EXPECT_LT(page.find("class=\"interval"), page.find("<details"));
+  EXPECT_LT(page.find("<details"), page.find("could have been missed"));
+  EXPECT_THAT(page, Not(HasSubstr("acquire_p99")));
 }
 
 TEST(gate_json, holds_every_figure) {

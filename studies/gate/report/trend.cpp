@@ -7,11 +7,13 @@
 #include <span>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/report/exports.hpp"
 
@@ -52,12 +54,10 @@ std::string verdict_label(const history_record& r) {
   return r.is_invalid ? "INVALID" : r.verdict;
 }
 
-std::string signed_percent(double change) {
-  return fmt::format("{:+.1f} %", 100 * change);
-}
-
 std::string paired_change_text(const history_record& r, const std::string& metric) {
-  return r.paired_changes.contains(metric) ? signed_percent(r.paired_changes.at(metric)) : "-";
+  return r.paired_changes.contains(metric)
+             ? report::ratio_change_text(1 + r.paired_changes.at(metric))
+             : "-";
 }
 
 report::sheet_table metrics_table(sessions shown) {
@@ -74,12 +74,13 @@ report::sheet_table metrics_table(sessions shown) {
     if (values.empty()) continue;
     const bool in_last = shown.back().candidate_values.contains(m.name);
     const bool has_change = in_last && values.size() > 1;
-    table.rows.push_back({{m.name},
-                          {value_text(m.name, values.front())},
-                          {in_last ? value_text(m.name, values.back()) : "not measured"},
-                          {has_change ? signed_percent(values.back() / values.front() - 1) : "-"},
-                          {report::sparkline(values)},
-                          {paired_change_text(shown.back(), m.name)}});
+    table.rows.push_back(
+        {{label_of(m.name)},
+         {value_text(m.name, values.front())},
+         {in_last ? value_text(m.name, values.back()) : "not measured"},
+         {has_change ? report::ratio_change_text(values.back() / values.front()) : "-"},
+         {report::sparkline(values)},
+         {paired_change_text(shown.back(), m.name)}});
   }
   return table;
 }
@@ -102,7 +103,7 @@ report::sheet_table sessions_table(sessions shown) {
   for (const metric& m : known_metrics(true)) {
     if (metrics.size() < 3 && !values_in(shown, m.name).empty()) metrics.push_back(m.name);
   }
-  for (const std::string& name : metrics) table.columns.push_back({"", name});
+  for (const std::string& name : metrics) table.columns.push_back({"", label_of(name)});
   for (const history_record& r : shown) {
     const report::tone shade = report::tone_of(verdicts::conclude(ledger_of_record(r)));
     table.rows.push_back({{r.time}, {commit_label(r)}, {verdict_label(r), shade}});
@@ -119,9 +120,9 @@ report::sheet_table sessions_table(sessions shown) {
 
 report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
   const report::figure& figure = figure_of(metric);
-  report::sheet_chart chart{fmt::format("{}: {}", subject_of(shown.back()), metric),
+  report::sheet_chart chart{fmt::format("{}: {}", subject_of(shown.back()), label_of(metric)),
                             {"commit"},
-                            {std::string(figure.words), figure.in},
+                            {label_of(metric), figure.in},
                             {{"candidate"}, {"baseline"}}};
   for (const history_record& r : shown) {
     const auto add = [&](const std::map<std::string, double>& values, report::chart_series& to) {
@@ -139,10 +140,11 @@ report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
 
 // Unlike the values themselves, this ratio does not depend on the machine of each session.
 report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
-  report::sheet_chart chart{fmt::format("{}: {}, paired", subject_of(shown.back()), metric),
-                            {"commit"},
-                            {"candidate / baseline", report::unit::number},
-                            {{"candidate / baseline"}}};
+  report::sheet_chart chart{
+      fmt::format("{}: {}, paired", subject_of(shown.back()), label_of(metric)),
+      {"commit"},
+      {"candidate / baseline", report::unit::number},
+      {{"candidate / baseline"}}};
   for (const history_record& r : shown) {
     if (r.paired_changes.contains(metric)) {
       chart.series.front().points.push_back(
@@ -156,10 +158,10 @@ report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
 }
 
 std::string trend_summary(sessions all) {
-  return fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
+  return fmt::format("{}: {} of {} found a regression. The latest verdict is {}.",
                      subject_of(all.back()),
-                     std::ranges::count(all, "REGRESSION", &history_record::verdict), all.size(),
-                     verdict_label(all.back()));
+                     std::ranges::count(all, "REGRESSION", &history_record::verdict),
+                     counted(all.size(), "session"), verdict_label(all.back()));
 }
 
 void add_subject(sessions all, report::sheet& to) {
@@ -181,14 +183,30 @@ void add_subject(sessions all, report::sheet& to) {
       section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name));
     }
   }
-  to.conclusion.add({trend_summary(all), report::text_role::line});
-  to.has_headline = true;
 }
 
 std::map<std::string, std::vector<history_record>> by_subject(sessions history) {
   std::map<std::string, std::vector<history_record>> all;
   for (const history_record& r : history) all[subject_of(r)].push_back(r);
   return all;
+}
+
+// One screen has room for the metrics of one subject, or for a sentence on each of several.
+void fill_trend(sessions history, report::sheet& to) {
+  constexpr std::size_t sessions_on_screen = 10;
+  to.title = "Gate history";
+  const auto subjects = by_subject(history);
+  for (const auto& [subject, records] : subjects) {
+    if (!to.is_brief) {
+      add_subject(records, to);
+    } else if (subjects.size() == 1) {
+      report::sheet_table table = metrics_table(latest(records, sessions_on_screen));
+      table.columns.back() = {"last paired", "change"};
+      to.add_section().add_table(std::move(table));
+    }
+    to.conclusion.add({trend_summary(records), report::text_role::line});
+    to.has_headline = true;
+  }
 }
 
 std::string trend_json(sessions history, const verdicts::verdict& v) {
@@ -222,12 +240,8 @@ report::test_case latest_case(sessions all) {
 
 report::output output_of(const std::vector<history_record>& history) {
   const auto shared = std::make_shared<const std::vector<history_record>>(history);
-  const auto fill = [shared](report::sheet& to) {
-    to.title = "Gate history";
-    for (const auto& [subject, records] : by_subject(*shared)) add_subject(records, to);
-  };
   report::output result{
-      .fill = fill,
+      .fill = [shared](report::sheet& to) { fill_trend(*shared, to); },
       .json = [shared](const verdicts::verdict& v) { return trend_json(*shared, v); },
       .csv = [shared](const verdicts::verdict&) { return otava_csv(*shared); }};
   for (const auto& [subject, records] : by_subject(history)) {
