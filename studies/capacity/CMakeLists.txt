@@ -14,7 +14,8 @@ lockmark_library(lm_capacity OPTIMIZE Og
     measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp
     measure/study_sweep.cpp report/json_text.cpp report/prometheus.cpp report/report_chart.cpp
     report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp
-    report/report_output.cpp report/report_pages.cpp report/report_summary.cpp
+    report/report_brief.cpp report/report_output.cpp report/report_pages.cpp
+    report/report_summary.cpp
   USES lm_capacity_search lm_runner)
 
 lockmark_test(capacity_test
@@ -22,7 +23,8 @@ lockmark_test(capacity_test
     measure/study_test.cpp model/instability_test.cpp model/key_demand_test.cpp
     model/decline_test.cpp model/queue_model_test.cpp
     model/trace_bursts_test.cpp model/usl_test.cpp report/prometheus_test.cpp
-    report/report_comparison_test.cpp search/edge_estimate_test.cpp search/evidence_test.cpp
+    report/report_brief_test.cpp report/report_comparison_test.cpp
+    search/edge_estimate_test.cpp search/evidence_test.cpp
     search/floor_estimate_test.cpp search/objective_test.cpp search/rate_search_test.cpp
   USES lm_capacity lm_metrics_testing LABELS unit)
 lockmark_test(capacity_simulation_test

@@ -88,7 +88,7 @@ class capacity_command_run {
     const report::output result = runner_.ended(capacity::output_of(studies_));
     save(result, true);
     runner_.save_report(result);
-    runner_.say("");
+    runner_.log("");
     return runner_.finish(result);
   }
 
@@ -131,7 +131,7 @@ class capacity_command_run {
     details["rows"] = report::json::array();
     for (const capacity_row& row : rows_) details["rows"].push_back(row.label);
     if (given_.resume.empty()) return is_done;
-    runner_.say("lockmark: a search is one continuous run, so it starts again from the beginning");
+    runner_.log("lockmark: a search is one continuous run, so it starts again from the beginning");
     const std::filesystem::path file = runner_.folder().path() / "capacity.json";
     if (rows_.size() == 1 || !earlier_rows.is_array() || !std::filesystem::exists(file)) {
       return is_done;
@@ -143,7 +143,7 @@ class capacity_command_run {
         if (earlier_rows[k] != rows_[i].label || !can_reuse(saved[k], i)) continue;
         studies_[i] = saved[k];
         is_done[i] = true;
-        runner_.say(fmt::format("lockmark: {} is complete", printable(rows_[i].label)));
+        runner_.log(fmt::format("lockmark: {} is complete", printable(rows_[i].label)));
       }
     }
     return is_done;
@@ -159,9 +159,14 @@ class capacity_command_run {
       lines.push_back(printable(fmt::format("NO. {} {}", a->reason, a->fix)));
     }
     if (lines.empty()) return;
-    runner_.say(lines.size() == all.size() ? lines.front()
+    if (is_brief(stderr, given_.output.verbose)) {
+      const std::string whose = lines.size() == all.size() ? "" : " for " + printable(lock);
+      return runner_.say("NO" + whose +
+                         ": the keys are too busy. Measuring for the plan; Ctrl-C stops.");
+    }
+    runner_.log(lines.size() == all.size() ? lines.front()
                                            : printable(lock) + ": " + lines.front());
-    runner_.say("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
+    runner_.log("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
   }
 
   void announce_time(const std::vector<capacity::findings>& all, const std::vector<bool>& is_done) {
@@ -209,14 +214,14 @@ class capacity_command_run {
     const real_clock clock;
     capacity::settings settings = settings_;
     settings.elapsed_s = [&clock, began = clock.now()] { return to_seconds(clock.now() - began); };
-    settings.say = [this](const std::string& sentence) { runner_.say(sentence); };
-    if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
+    settings.say = [this](const std::string& sentence) { runner_.log(sentence); };
+    if (rows_.size() > 1) runner_.log("\n" + printable(row.label));
     resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
     found.what = subject_of(context_.known, where, row.job);
     adopt_declared_features(where, row.job.job, found.what);
     found.job = config::print_job(config::redacted(row.job.job));
     add_notes(found);
-    if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());
+    if (found.what.in_memory) runner_.log("lockmark: " + found.notes.front());
     capacity_runs& runs = made.emplace(runner_, where, row.job.name, settings_.objectives);
     capacity::study study(
         found, row.job.job, std::move(settings),
@@ -235,13 +240,19 @@ class capacity_command_run {
     found.is_complete = true;
   }
 
+  // The result repeats the problem, so one screen does not need this line. --quiet keeps it.
+  void log_problem(const std::string& line) const {
+    const bool verbose = given_.output.verbose;
+    if (!is_brief(stderr, verbose) || !is_brief(stdout, verbose)) print_message(line);
+  }
+
   // One row that cannot be measured does not stop the others.
   void study_row(std::size_t index, capacity::findings& found) {
     std::optional<capacity_runs> made;
     const auto end_early = [&](const std::exception& error, int status) {
       const std::string why = without_logins(error.what());
       runner_.clear_progress();
-      if (!runner::is_interrupted() || made) print_message("lockmark: " + why);
+      if (!runner::is_interrupted() || made) log_problem("lockmark: " + why);
       found.ended_early = {.why = why, .exit_status = status};
       const auto a = capacity::answer_to(found);
       if (!a || a->reason.find(why) == std::string::npos) {
@@ -269,7 +280,7 @@ class capacity_command_run {
       end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
     }
     if (const auto why = capacity::why_unconfirmed(found); why && why->cause == "floor") {
-      print_message(
+      log_problem(
           fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run));
     }
     const std::vector<report::recorded_run> none;

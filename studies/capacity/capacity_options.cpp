@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/figures.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -47,6 +48,9 @@ void apply_requirement(const std::string& given, capacity::settings& s) {
   std::string text = config::folded(given);
   std::erase(text, ' ');
   if (text == "yes" || text == "true" || text == "answer=yes") return;
+  const std::string name = text.substr(0, text.find_first_of("<>"));
+  if (const report::figure* const known = report::find_figure(name))
+    text.replace(0, name.size(), known->name);
   if (text.starts_with('p') && text.find('<') != std::string::npos) {
     const capacity::objective goal = value_of("--require", capacity::parse_objective(text));
     if (std::ranges::count(s.objectives, goal) == 0) s.objectives.push_back(goal);

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/load/worker.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
@@ -93,9 +94,10 @@ void capacity_runs::show_step(const capacity::probed& step) {
     latency =
         fmt::format(", {} late", capacity::percent_text(step.found.objectives.front().late.share));
   }
-  if (step.found.dropped > 0) latency += fmt::format(", {} dropped", step.found.dropped);
+  if (step.found.dropped > 0)
+    latency += fmt::format(", {} dropped", with_separators(std::to_string(step.found.dropped)));
   const auto lag_ns = std::llround(1e9 * step.noise.timer_lag_s);
-  runner_.say(fmt::format(
+  runner_.log(fmt::format(
       "{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),
       report::rate_text(step.what.rate_per_s), report::rate_text(step.granted_per_s), latency,
       report::duration_text(lag_ns), lies_within(step.found) ? "" : ", objective missed"));
@@ -105,7 +107,7 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
                                           run::pacer* pacer) {
   run_request request;
   request.pacer = pacer;
-  if (title == "server search") runner_.say("searching again with keys that do not contend");
+  if (title == "server search") runner_.log("searching again with keys that do not contend");
   planned_run plan{.row = title, .scenario = scenario_, .job = job};
   plan.job.sizes_clients = false;  // the study chooses them
   const executed done = runner_.measure(plan, where_, std::move(request));
@@ -131,7 +133,7 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   }
   auto seen = observe(done.result, name, objectives_);
   if (pacer != nullptr) return seen;
-  runner_.say(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
+  runner_.log(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
                           percentile_text(seen.quantiles.front())));
   return seen;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/run/client_demand.hpp"
 #include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/words.hpp"
@@ -48,7 +49,7 @@ std::string fitting_hold_text(double hold_s) {
 std::string key_fix(const deployment& d) {
   if (d.shards <= 1) return "";
   return fmt::format("Split {} into {}{} keys{}.", keys_text(*d.keys, d.split_keys),
-                     d.shards_are_measured ? "" : "about ", d.shards,
+                     d.shards_are_measured ? "" : "about ", with_separators(d.shards),
                      fitting_hold_text(d.fitting_hold_s));
 }
 
@@ -191,7 +192,8 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
       break;
     case limit_cause::clients:
       say(full.clients_are_fixed || full.bottleneck == "pool",
-          fmt::format("{} clients and their connections limit it to {}.", full.clients, at));
+          fmt::format("With {} and these connections, the limit is {}.",
+                      counted(full.clients, "client"), at));
       break;
     case limit_cause::connections:
       say(least_clients >= static_cast<double>(full.refused_clients),
@@ -320,7 +322,7 @@ std::optional<answer> why_unconfirmed(const findings& f) {
         verdict::unknown, "budget",
         fmt::format("The search was too short to find the limit and then confirm a rate with {} "
                     "attempts.",
-                    c.attempts_needed),
+                    with_separators(std::to_string(c.attempts_needed))),
         longer};
   }
   if (c.blames_host) {

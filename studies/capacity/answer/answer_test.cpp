@@ -173,7 +173,7 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
     f.is_complete = true;
     const report::output result = output_of({study_json(f, {})});
     EXPECT_THAT(report::render(result, "text"),
-                AllOf(StartsWith(e.start), HasSubstr("spread evenly over 1000000 keys")));
+                AllOf(StartsWith(e.start), HasSubstr("spread evenly over 1,000,000 keys")));
     EXPECT_THAT(report::render(result, "md"), StartsWith(fmt::format("**{}", e.start)));
     EXPECT_THAT(report::render(result, "html"), HasSubstr(e.color));
     EXPECT_EQ(report::exit_status_of(output_of({study_json(f, {})})), 0);

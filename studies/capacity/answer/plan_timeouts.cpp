@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/answer/words.hpp"
 
@@ -183,7 +184,8 @@ plan_line lease_line(const findings& f, const lease_basis& b, const expiry& e, d
 
 std::string requests_text(double requests) {
   if (requests < 1) return "less than one request arrives";
-  return fmt::format("about {:.0f} request{}", requests, requests < 1.5 ? " arrives" : "s arrive");
+  return fmt::format("about {} request{}", with_separators(fmt::format("{:.0f}", requests)),
+                     requests < 1.5 ? " arrives" : "s arrive");
 }
 
 plan_line crash_line(const findings& f, const deployment& d, const lease_basis& b,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::capacity {
@@ -16,14 +17,16 @@ std::string key_choice_text(const config::key_choice& keys, const key_demand& de
   if (keys.kind == shape::unique) return "each has a new key";
   if (keys.keys == 1) return "all use one key";
   if (keys.kind == shape::zipf && !demand.groups.empty()) {
-    return fmt::format("the hottest of {} keys gets {} of them (Zipf exponent {})", keys.keys,
-                       percent_text(demand.hottest_share()), keys.exponent);
+    return fmt::format("the hottest of {} keys gets {} of them (Zipf exponent {})",
+                       with_separators(keys.keys), percent_text(demand.hottest_share()),
+                       keys.exponent);
   }
   if (keys.kind == shape::hotspot && keys.hot_count() < keys.keys) {
-    return fmt::format("{} of {} keys get{} {} of them", keys.hot_count(), keys.keys,
-                       keys.hot_count() == 1 ? "s" : "", percent_text(keys.hot_share));
+    return fmt::format("{} of {} keys get{} {} of them", with_separators(keys.hot_count()),
+                       with_separators(keys.keys), keys.hot_count() == 1 ? "s" : "",
+                       percent_text(keys.hot_share));
   }
-  return fmt::format("they are spread evenly over {} keys", keys.keys);
+  return fmt::format("they are spread evenly over {} keys", with_separators(keys.keys));
 }
 
 }  // namespace
@@ -49,7 +52,8 @@ std::string keys_text(const key_demand& demand, std::uint64_t busiest) {
     covered += group.keys * group.share;
   }
   const bool is_all = static_cast<double>(busiest) >= all && covered > 0.999;
-  if (busiest > 1) return fmt::format("each of the {} {}keys", busiest, is_all ? "" : "busiest ");
+  if (busiest > 1)
+    return fmt::format("each of the {} {}keys", with_separators(busiest), is_all ? "" : "busiest ");
   if (!demand.hottest_name.empty()) return fmt::format("the key \"{}\"", demand.hottest_name);
   return is_all ? "the key" : "the hottest key";
 }

@@ -15,7 +15,7 @@ std::string percent_text(double share);
 // "each of the 5 busiest keys", "the key"
 std::string keys_text(const key_demand& demand, std::uint64_t busiest);
 
-// "requests arrive at random; 5 of 1000000 keys get 10 % of them; each holds its key for 30 ms"
+// "requests arrive at random; 5 of 1,000,000 keys get 10 % of them; each holds its key for 30 ms"
 std::string workload_text(const config::job& job, const findings& f);
 
 }  // namespace lockmark::capacity

@@ -208,10 +208,10 @@ void study::find_rate() {
   const auto& bound = found_.base->bound_per_s;
   if (bound && found_.search.confirmed_per_s() > bound->high) {
     found_.notes.push_back(
-        fmt::format("The confirmed rate is above the theoretical limit of {:.4g}/s. Holds or "
+        fmt::format("The confirmed rate is above the theoretical limit of {}. Holds or "
                     "hand-offs were slower in the run used to calculate that limit (run {}), so "
                     "the speed of the machine or server varied.",
-                    bound->value, bound->runs.front()));
+                    per_second_text(bound->value), bound->runs.front()));
   }
   compare_with_model();
   grown_(nullptr);

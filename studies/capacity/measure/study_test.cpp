@@ -430,8 +430,8 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
   conduct(usual("p99<50ms"));
   const std::string text = shown_as("md", found_);
   EXPECT_THAT(text, AllOf(HasSubstr("# Capacity of memory/lock"), HasSubstr("## Plan"),
-                          HasSubstr("| target rate |"), HasSubstr("| headroom |"),
-                          HasSubstr("## Basic measurements"), HasSubstr("## Search"),
+                          HasSubstr("| wanted rate |"), HasSubstr("| headroom |"),
+                          HasSubstr("<summary>Basic measurements"), HasSubstr("<summary>Search"),
                           HasSubstr("M/G/1"), HasSubstr("serves its waiters in order")));
   const auto j = to_json(found_);
   EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(),
@@ -510,7 +510,7 @@ TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
   EXPECT_DOUBLE_EQ(to_json(found_)["trace"]["headroom"]["value"].get<double>(),
                    found_.search.confirmed_per_s().value_or(0) / 50);
   EXPECT_THAT(shown_as("text", found_, 100),
-              AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order      3000  100 %")));
+              AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order     3,000  100 %")));
   EXPECT_THAT(shown_as("html", found_), testing::Not(HasSubstr("<b>")));
   EXPECT_THAT(shown_as("md", found_), testing::Not(HasSubstr("<b>|")));
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/text.hpp"
 #include "studies/capacity/answer/words.hpp"
 
@@ -25,7 +26,7 @@ std::string as_late_share(const json& share) {
 }
 
 std::string as_error(const json& share) {
-  return share.is_number() ? fmt::format("{:+.0f} %", 100 * real_of(share)) : "-";
+  return share.is_number() ? report::ratio_change_text(1 + real_of(share)) : "-";
 }
 
 std::string as_digits(const json& value, int digits) {
@@ -34,6 +35,14 @@ std::string as_digits(const json& value, int digits) {
 
 std::string as_quantile_time(const json& time) {
   return (is_true(look(time, {"at_least"})) ? "> " : "") + as_time(look(time, {"s"}));
+}
+
+std::string with_grouped_digits(std::string_view text) {
+  const auto grouped = [](std::string_view word) {
+    const std::string digits(word.substr(0, word.find_first_not_of("0123456789")));
+    return with_separators(digits).append(word.substr(digits.size()));
+  };
+  return joined(split(text, ' '), grouped, " ");
 }
 
 std::string text_at(const json& object, const char* name) {

@@ -27,6 +27,9 @@ std::string low_to_high(const json& figure, number_format format);
 // "12 ms (11 ms to 14 ms)"
 std::string with_interval(const json& figure, number_format format, const char* name = "value");
 
+// Adds separators to the numbers in a value of the plan, which is saved without them.
+std::string with_grouped_digits(std::string_view text);
+
 // These return an empty text or null for a missing value.
 std::string text_at(const json& object, const char* name);
 std::string list_at(const json& object, const char* name, std::string_view between = ", ");

@@ -1,4 +1,4 @@
-// The chart of latency versus throughput, from capacity.json.
+// The chart of latency versus the offered rate, from capacity.json.
 #pragma once
 
 #include <string>
@@ -8,10 +8,13 @@
 
 namespace lockmark::capacity {
 
-// The axes and the line of the first objective. REQUIRES: the study's objectives are valid.
+// The axes, the first objective and the wanted rate. REQUIRES: the study's objectives are valid.
 report::sheet_chart latency_chart(std::string title, const json& study);
 
-// One point for each step. `search` is the study or its `server_search`.
+// Marks the sustained rate, and shades the safe, uncertain and overloaded rates.
+void add_zones(const json& study, const verdicts::verdict& v, report::sheet_chart& to);
+
+// The slowest step at each rate. `search` is the study or its `server_search`.
 report::chart_series objective_series(const json& study, const json& search);
 report::chart_series median_series(const json& search);
 

@@ -2,11 +2,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
 #include "studies/capacity/report/report_ledger.hpp"
 #include "studies/capacity/report/report_pages.hpp"
@@ -33,13 +36,14 @@ const json& plan_data(const json& study, const char* line_name, const char* fiel
 }
 
 // "YES for a. NO for b and c."
-std::string verdicts_text(const study_list& studies) {
+std::string verdicts_text(const study_list& studies, std::size_t most_named) {
   std::vector<std::string> parts;
   for (const char* verdict : {"YES", "NO", "UNKNOWN"}) {
     std::vector<std::string> labels;
     for (const json& study : studies) {
       if (verdict_of(study) == verdict) labels.push_back(row_label(studies, study));
     }
+    if (labels.size() > most_named) labels = {counted(labels.size(), "lock")};
     if (!labels.empty()) parts.push_back(fmt::format("{} for {}.", verdict, joined(labels)));
   }
   return joined(parts, {}, " ");
@@ -55,21 +59,28 @@ std::string common_part(const study_list& studies, const char* part) {
   return texts.size() == 1 ? texts.front() : "";
 }
 
-void add_answers(const study_list& studies, report::sheet& to) {
+void add_common_answer(const study_list& studies, report::sheet& to) {
   const json& first = studies.front();
   const std::string reason = common_part(studies, "reason");
   const bool has_question = !verdict_of(first).empty();
   if (has_question) {
-    add_answer(first,
-               fmt::format("{} Wanted: {}.{}", verdicts_text(studies), question_of(first),
-                           reason.empty() ? "" : " " + reason),
-               to);
+    add_answer(
+        first,
+        fmt::format("{} Wanted: {}.{}", verdicts_text(studies, to.is_brief ? 3 : studies.size()),
+                    question_of(first), reason.empty() ? "" : " " + reason),
+        to);
   } else {
     to.conclusion.add(
         {fmt::format("The highest rates with {}.", list_at(first, "objectives", " and ")),
          report::text_role::headline});
   }
-  to.conclusion.add({workload_of(first)});
+}
+
+void add_answers(const study_list& studies, report::sheet& to) {
+  const std::string reason = common_part(studies, "reason");
+  const bool has_question = !verdict_of(studies.front()).empty();
+  add_common_answer(studies, to);
+  to.conclusion.add({workload_of(studies.front())});
   for (const json& study : studies) {
     std::vector<std::string> parts;
     if (has_question) {
@@ -94,11 +105,11 @@ std::string cause_text(const json& study) {
   return cause == "unknown" ? "-" : cause;
 }
 
-void add_rows(const study_list& studies, report::sheet& to) {
+report::sheet_table comparison_table(const study_list& studies) {
   const bool has_question = !verdict_of(studies.front()).empty();
   report::sheet_table table{
       .title = "",
-      .columns = {{"", "lock", false}, {"", "confirmed"}, {"", "limit"}, {"", "limited by", false}},
+      .columns = {{"", "lock", false}, {"", "sustains"}, {"", "limit"}, {"", "limited by", false}},
       .range_note = "The ranges are 95 % intervals.",
       .keeps_ranges = true};
   if (has_question) {
@@ -125,15 +136,70 @@ void add_rows(const study_list& studies, report::sheet& to) {
     cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(each)});
     cells.push_back({report::shown(plan_data(study, servers, "servers"), "-")});
   }
+  return table;
+}
+
+void remove_column(const char* name, report::sheet_table& from) {
+  const auto column = std::ranges::find(from.columns, name, &report::sheet_column::name);
+  if (column == from.columns.end()) return;
+  for (auto& row : from.rows) row.erase(row.begin() + (column - from.columns.begin()));
+  from.columns.erase(column);
+}
+
+double sustained_per_s(const json& study) {
+  return look(study, {"lock_failure"}).is_object()
+             ? 0
+             : real_of(look(study, {"highest_rate_per_s", "value"}));
+}
+
+study_list worst_first(const study_list& studies) {
+  study_list sorted = studies;
+  std::ranges::stable_sort(sorted, {}, [&studies](const json& study) {
+    return std::tuple(!look(study, {"lock_failure"}).is_object(),
+                      verdicts::conclude(ledger_of(study, studies)).is(),
+                      verdict_of(study) == "YES", sustained_per_s(study));
+  });
+  return sorted;
+}
+
+void fill_brief_comparison(const study_list& studies, report::sheet& to) {
+  constexpr std::size_t most_rows = 8;
+  const study_list sorted = worst_first(studies);
+  const json& worst = sorted.front();
+  const bool has_question = !verdict_of(worst).empty();
+  report::sheet_table table = comparison_table(sorted);
+  if (has_question) {
+    remove_column("limit", table);
+    remove_column("per server", table);
+  }
+  if (sorted.size() > most_rows) {
+    table.title =
+        fmt::format("The worst {} of {} locks (--verbose has all)", most_rows, sorted.size());
+    table.rows.resize(most_rows);
+  }
   to.add_section().add_table(std::move(table));
+  to.add_section().add({workload_of(worst)});
+  if (has_question) {
+    add_common_answer(studies, to);
+    if (common_part(studies, "reason").empty()) {
+      to.conclusion.add({row_label(studies, worst) + ": " + answer_part(worst, "reason")});
+    }
+    add_next_step(look(worst, {"answer"}), to, "Next, for " + row_label(studies, worst));
+  } else {
+    const json& best = *std::ranges::max_element(studies, {}, sustained_per_s);
+    const std::string word = to.verdict.exit_status() == 0 ? "" : to.verdict.word() + ". ";
+    const std::string lead = sustained_per_s(best) > 0 ? "Highest rate: " : "";
+    to.conclusion.add({word + lead + summary_of(best).front(), report::text_role::headline,
+                       report::tone_of(to.verdict)});
+  }
+  add_brief_notes(sorted, to);
 }
 
 // `part` is the field of a study that has the search, or null for the study's first search.
 void add_curves(const study_list& studies, const char* part, const char* of, report::sheet& to) {
   const std::string percentile = objective_series(studies.front(), json()).name;
   report::sheet_chart chart =
-      latency_chart(fmt::format("{} versus throughput{}", percentile, of), studies.front());
-  chart.x.kind = report::axis_kind::automatic;
+      latency_chart(fmt::format("{} latency by request rate{}", percentile, of), studies.front());
   bool has_points = false;
   for (const json& study : studies) {
     chart.series.push_back(objective_series(study, part == nullptr ? study : look(study, {part})));
@@ -146,10 +212,11 @@ void add_curves(const study_list& studies, const char* part, const char* of, rep
 }  // namespace
 
 void fill_comparison(const study_list& studies, report::sheet& to) {
+  if (to.is_brief) return fill_brief_comparison(studies, to);
   to.title = "Capacity for " + text_at(studies.front(), "scenario");
   to.starts_with_conclusion = true;
   add_answers(studies, to);
-  add_rows(studies, to);
+  to.add_section().add_table(comparison_table(studies));
   add_curves(studies, nullptr, "", to);
   std::vector<report::provenance> origins;
   for (const json& study : studies) {

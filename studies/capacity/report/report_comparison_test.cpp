@@ -19,7 +19,7 @@ nlohmann::ordered_json row_with_limit(const char* lock, double limit_per_s, bool
   f.is_complete = true;
   f.search = search_with_limit(f, limit_per_s);
   probed& step = f.search.probes.emplace_back();
-  step.granted_per_s = limit_per_s;
+  step.what.rate_per_s = limit_per_s;
   stats::quantile_estimate& p99 = step.quantiles.emplace_back();
   p99.q = 0.99;
   p99.supported = true;
@@ -40,7 +40,7 @@ TEST(capacity_comparison, has_one_row_and_one_curve_for_each_study) {
                           HasSubstr("* fast/lock on server  o <b>slow/lock on server"),
                           Not(testing::ContainsRegex("[^\n]{81}"))));
   EXPECT_THAT(report::render(result, "md"),
-              AllOf(HasSubstr("| fast/lock on server | **YES** | 8000/s |"),
+              AllOf(HasSubstr("| fast/lock on server | **YES** | 8,000/s |"),
                     HasSubstr("| server | 1 | 400/s | 5 |")));
   EXPECT_THAT(report::render(result, "html"),
               AllOf(HasSubstr("verdict doubtful"), Not(HasSubstr("<b>slow"))));

@@ -250,12 +250,17 @@ json trace_json(const findings& r, const replayed_trace& t) {
   return j;
 }
 
+std::string without_separators(std::string value) {
+  std::erase(value, ',');
+  return value;
+}
+
 json plan_json(const std::vector<plan_line>& plan) {
   json all = json::array();
   for (const plan_line& l : plan) {
     all.push_back({{"name", l.name},
-                   {"value", l.value},
-                   {"range", l.range},
+                   {"value", without_separators(l.value)},
+                   {"range", without_separators(l.range)},
                    {"why", l.why},
                    {"runs", l.runs},
                    {"data", l.data}});

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <cmath>
 #include <utility>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/text.hpp"
 #include "studies/capacity/report/json_text.hpp"
+#include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 #include "studies/capacity/search/objective.hpp"
@@ -21,15 +23,17 @@ using report::sheet_table;
 using report::text_role;
 using cell_list = std::vector<sheet_cell>;
 
-// Scripts look plan lines up by their names in the JSON report, so only the display differs.
-std::string plan_name(const json& line) {
-  const std::string name = text_at(line, "name");
-  if (name == "wanted rate") return "target rate";
-  return name == "distance from the edge" ? "headroom" : name;
+std::string as_whole_number(const json& value) {
+  // Adding zero turns -0 into 0.
+  return value.is_number()
+             ? with_separators(fmt::format("{:.0f}", std::round(real_of(value)) + 0.0))
+             : "-";
 }
 
 std::string step_result(const json& step) {
-  return text_at(step, "verdict") + (is_true(look(step, {"overloaded"})) ? ", overloaded" : "") +
+  const std::string saved = text_at(step, "verdict");
+  return (saved == "unclear" ? "undecided" : saved) +
+         (is_true(look(step, {"overloaded"})) ? ", overloaded" : "") +
          (is_true(look(step, {"harness_to_blame"})) ? ", load generator lagged" : "");
 }
 
@@ -64,10 +68,10 @@ void add_model_cells(const json& model, cell_list& to) {
   to.push_back({text_at(model, "run")});
 }
 
-std::string scaling_text(const json& scaling, bool is_brief) {
+std::string scaling_text(const json& scaling, bool is_terminal) {
   std::string text = fmt::format("keys {}, hold {}: {}", text_at(scaling, "keys"),
                                  text_at(scaling, "hold"), text_at(scaling, "says"));
-  if (is_brief) return text;
+  if (is_terminal) return text;
   if (const json& fit = look(scaling, {"fit"}); fit.is_object()) {
     const auto digits = [&fit](const char* name, int n) { return as_digits(look(fit, {name}), n); };
     text += fmt::format(
@@ -87,37 +91,34 @@ class study_page {
       : study_(study),
         to_(to),
         prefix_(std::move(prefix)),
-        is_brief_(to.made_for == medium::terminal) {
+        is_terminal_(to.made_for == medium::terminal) {
     for (const json& text : at("objectives")) {
       objectives_.push_back(*parse_objective(text.get<std::string>()));
     }
   }
 
   void add_details() {
-    add_hottest_keys();
+    add_sweep();
     add_plan();
-    if (!is_brief_) {
+    add_hottest_keys();
+    if (!is_terminal_) {
       add_basics();
       add_search("Search", study_);
       add_search("Search with keys that do not contend", at("server_search"));
       add_model();
     }
-    add_sweep();
     add_random_arrivals();
     report::sheet_section& scaling =
-        to_.add_section(prefix_ + "Scaling with many keys (Universal Scalability Law)");
+        to_.add_section(prefix_ + "Scaling with many keys (Universal Scalability Law)", true);
     for (const json& one : at("scaling"))
-      scaling.add({scaling_text(one, is_brief_), text_role::item});
+      scaling.add({scaling_text(one, is_terminal_), text_role::item});
   }
 
  private:
   const json& at(const char* name) const { return look(study_, {name}); }
 
   std::string runs_text(const json& figure) const {
-    const json& invalid = at("invalid_runs");
-    const json& run = element_at(look(figure, {"runs"}), 0);
-    const bool is_invalid = std::find(invalid.begin(), invalid.end(), run) != invalid.end();
-    return list_at(figure, "runs") + (is_invalid ? " (INVALID)" : "");
+    return list_at(figure, "runs") + (is_from_invalid_run(study_, figure) ? " (INVALID)" : "");
   }
 
   // Returns null if the table has no rows.
@@ -125,7 +126,7 @@ class study_page {
                                    bool is_evidence = true) {
     if (table.rows.empty()) return nullptr;
     report::sheet_section& section =
-        to_.add_section(prefix_ + title, is_evidence && !prefix_.empty() && !is_brief_);
+        to_.add_section(prefix_ + title, is_evidence || !prefix_.empty());
     section.add_table(std::move(table));
     return &section;
   }
@@ -134,7 +135,7 @@ class study_page {
     sheet_table table{"", {{"", "key", false}, {"", "requests"}, {"", "share"}}};
     for (const json& key : look(study_, {"trace", "hottest_keys"})) {
       table.rows.push_back({{text_at(key, "name")},
-                            {text_at(key, "requests")},
+                            {as_whole_number(look(key, {"requests"}))},
                             {report::shown_share(look(key, {"share"}))}});
     }
     add_table("Hottest keys", std::move(table));
@@ -142,22 +143,22 @@ class study_page {
 
   void add_plan() {
     sheet_table table{"", {{"", "item", false}, {"", "value", false, true}}};
-    if (!is_brief_) {
+    if (!is_terminal_) {
       table.columns.back().is_prose = false;
       table.columns.push_back({"", "interval", false});
       table.columns.push_back({"", "explanation", false, true});
     }
     std::vector<std::string> runs;
     for (const json& line : at("plan")) {
-      const std::string value = text_at(line, "value");
+      const std::string value = with_grouped_digits(text_at(line, "value"));
       cell_list& cells = table.rows.emplace_back();
       cells.push_back({plan_name(line)});
-      if (is_brief_) {
+      if (is_terminal_) {
         cells.push_back({value + ". " + text_at(line, "why")});
         continue;
       }
       cells.push_back({.text = value, .emphasis = value});
-      cells.push_back({text_at(line, "range")});
+      cells.push_back({with_grouped_digits(text_at(line, "range"))});
       cells.push_back({text_at(line, "why")});
       if (!look(line, {"runs"}).empty())
         runs.push_back(plan_name(line) + ": " + list_at(line, "runs"));
@@ -178,16 +179,16 @@ class study_page {
                             {low_to_high(figure, format)},
                             {runs_text(figure)}});
     };
-    add("lone_wait_s", "mean acquire time without contention", as_time);
+    add("lone_wait_s", "mean latency without contention", as_time);
     add("hold_s", "mean hold time", as_time);
     if (!is_true(at("optimistic"))) {
       add("handoff_s", "mean hand-off time to another owner", as_time);
       add("service_s", "hold + hand-off", as_time);
     }
     add("bound_per_s", "theoretical limit: keys / (hold + hand-off)", as_rate_with_unit);
-    add("crowded_per_s", "throughput with demand at 1.5 times the capacity of the keys",
+    add("crowded_per_s", "TPS with demand at 1.5 times the capacity of the keys",
         as_rate_with_unit);
-    add("own_keys_per_s", "throughput with one key per client and no hold or think time",
+    add("own_keys_per_s", "TPS with one key per client and no hold or think time",
         as_rate_with_unit);
     add_table("Basic measurements", std::move(table));
   }
@@ -200,7 +201,7 @@ class study_page {
           {"", fmt::format("slower than {} ({} allowed)", report::duration_text(o.limit_ns),
                            as_late_share(o.allowed()))});
     }
-    for (const char* name : {"granted", "success", "backlog growth", "host noise"})
+    for (const char* name : {"TPS", "success rate", "backlog growth", "host noise"})
       table.columns.push_back({"", name});
     table.columns.push_back({"", "result", false});
     const json* last = &study_;
@@ -216,8 +217,7 @@ class study_page {
       }
       cells.push_back({as_rate_with_unit(look(step, {"granted_per_s"}))});
       cells.push_back({report::shown_share(look(step, {"granted_share"}))});
-      const auto two_digits = [](const json& value) { return as_digits(value, 2); };
-      cells.push_back({low_to_high(look(step, {"backlog_growth_per_s"}), two_digits) + "/s"});
+      cells.push_back({low_to_high(look(step, {"backlog_growth_per_s"}), as_whole_number) + "/s"});
       cells.push_back({noise_text(step)});
       cells.push_back({step_result(step)});
       last = &step;
@@ -267,8 +267,8 @@ class study_page {
 
   void add_sweep() {
     sheet_table table = sweep_table();
-    table.columns.push_back({"", "granted/s"});
-    if (!is_brief_) {
+    table.columns.push_back({"", "TPS"});
+    if (!is_terminal_) {
       table.columns.push_back({"", "hold + hand-off"});
       table.columns.push_back({"", "theoretical limit"});
       table.columns.push_back({"", "run", false});
@@ -277,18 +277,18 @@ class study_page {
       const json& granted = look(cell, {"granted_per_s"});
       cell_list& cells = table.rows.emplace_back(sweep_cells(cell));
       cells.push_back({with_interval(granted, as_rate)});
-      if (is_brief_) continue;
+      if (is_terminal_) continue;
       const json& handoff = look(cell, {"handoff_mean_s"});
       cells.push_back({as_time(look(cell, {"hold_mean_s"})) + " + " +
                        (real_of(handoff) == 0 ? "-" : as_time(handoff))});
       cells.push_back({as_rate(look(cell, {"bound_per_s"}))});
       cells.push_back({runs_text(granted)});
     }
-    add_table("Contention sweep (closed loop, no think time)", std::move(table));
+    add_table("Contention sweep (closed loop, no think time)", std::move(table), false);
   }
 
   void add_random_arrivals() {
-    if (is_brief_) return;
+    if (is_terminal_) return;
     sheet_table table = sweep_table();
     add_model_columns(table);
     for (const json& cell : at("sweep")) {
@@ -307,23 +307,21 @@ class study_page {
   const json& study_;
   report::sheet& to_;
   std::string prefix_;
-  bool is_brief_;  // a terminal gets the answer and the plan, without the evidence
+  bool is_terminal_;  // a terminal gets the answer and the plan, without the evidence
   std::vector<objective> objectives_;
 };
 
 void add_curve(const json& study, report::sheet& to) {
-  report::sheet_chart chart = latency_chart("Latency versus throughput", study);
+  report::sheet_chart chart = latency_chart("Latency by request rate", study);
   chart.series = {objective_series(study, study), median_series(study)};
   if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
-  if (const json& rate = look(study, {"highest_rate_per_s"}); rate.is_object()) {
-    chart.marks = {{"confirmed rate", real_of(look(rate, {"value"}))}};
-  }
+  add_zones(study, to.verdict, chart);
   report::sheet_section& section = to.add_section();
   section.add_chart(std::move(chart));
   if (to.made_for != medium::html) return;
   section.add(
-      {"Each point is one step of the search. The shaded band runs from the confirmed rate "
-       "to the upper end of the limit's 95 % interval.",
+      {"Each point is the slowest step at its rate. A step with too few attempts for a percentile "
+       "has no point. Rates count as overloaded above the 95 % interval of the lock's limit.",
        text_role::note});
 }
 
@@ -334,6 +332,7 @@ void add_details(const json& study, const std::string& prefix, report::sheet& to
 }
 
 void fill_study(const json& study, report::sheet& to) {
+  if (to.is_brief) return fill_brief_study(study, to);
   to.title = "Capacity of " + label_of(study);
   if (verdict_of(study).empty()) to.markdown_title = to.title;
   to.starts_with_conclusion = true;
@@ -342,6 +341,8 @@ void fill_study(const json& study, report::sheet& to) {
     const text_role own_role = std::exchange(role, text_role::paragraph);
     if (own_role == text_role::headline && !verdict_of(study).empty()) {
       add_answer(study, sentence, to);
+    } else if (to.made_for == medium::html && sentence == workload_of(study)) {
+      to.add_section().add({sentence, text_role::note});
     } else {
       to.conclusion.add({sentence, own_role});
     }

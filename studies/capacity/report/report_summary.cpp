@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/verdict_view.hpp"
 
 namespace lockmark::capacity {
@@ -23,17 +25,20 @@ bool was_warming_up(const json& study) {
 }
 
 // Before version 1.4, the interval started at the confirmed rate and there was no stated margin.
-std::string limit_sentence(const json& study) {
+std::string limit_sentence(const json& study, bool is_brief) {
   if (was_warming_up(study)) return "";
   const json& limit = look(study, {"limit_per_s"});
   const json& interval = limit.is_object() ? limit : look(study, {"highest_rate_per_s"});
   const std::string range = low_to_high(interval, as_rate_with_unit);
   const json& estimate = look(study, {"estimated_limit_per_s"});
+  const bool is_in_answer =
+      text_at(look(study, {"answer"}), "reason").find(range) != std::string::npos;
+  if (is_brief && is_in_answer) return "";
   if (!estimate.is_number()) return fmt::format("The limit is in the range of {}.", range);
   std::string text =
       fmt::format("The limit is about {} (95 % interval: {}).", as_rate_with_unit(estimate), range);
   const double confirmed = real_of(look(study, {"highest_rate_per_s", "value"}));
-  if (limit.is_object() && confirmed > 0 && real_of(estimate) > 0) {
+  if (!is_brief && limit.is_object() && confirmed > 0 && real_of(estimate) > 0) {
     text += fmt::format(" The confirmed rate has a margin of {:.0f} %, and the plan adds no other.",
                         100 * (1 - (confirmed / real_of(estimate))));
   }
@@ -46,11 +51,11 @@ std::string budget_sentence(const json& conclusion) {
   return fmt::format(
       "The confirmation had {} of the {} attempts that it needs; --budget {:.0f}m "
       "would provide them.",
-      text_at(conclusion, "confirmation_attempts"), text_at(conclusion, "attempts_needed"),
-      std::ceil(needed_s / 60));
+      with_separators(text_at(conclusion, "confirmation_attempts")),
+      with_separators(text_at(conclusion, "attempts_needed")), std::ceil(needed_s / 60));
 }
 
-std::vector<std::string> confirmed_sentences(const json& study) {
+std::vector<std::string> confirmed_sentences(const json& study, bool is_brief) {
   const auto at = [&study](const char* name) -> const json& { return look(study, {name}); };
   const bool may_be_higher = is_true(at("nothing_failed")) || is_true(at("limited_by_harness")) ||
                              is_true(at("generator_saturated")) || was_warming_up(study);
@@ -59,7 +64,7 @@ std::vector<std::string> confirmed_sentences(const json& study) {
       as_rate_with_unit(look(study, {"highest_rate_per_s", "value"})),
       list_at(study, "objectives", " and "))};
   if (at("trace").is_object()) lines.push_back(headroom_sentence(at("trace")));
-  if (!is_true(at("nothing_failed"))) lines.push_back(limit_sentence(study));
+  if (!is_true(at("nothing_failed"))) lines.push_back(limit_sentence(study, is_brief));
   lines.push_back(budget_sentence(at("conclusion")));
   if (is_true(at("limited_by_harness"))) {
     lines.emplace_back(
@@ -73,13 +78,13 @@ std::vector<std::string> confirmed_sentences(const json& study) {
 }
 
 // What the search found, whatever the wanted rate.
-std::vector<std::string> measured_sentences(const json& study) {
+std::vector<std::string> measured_sentences(const json& study, bool is_brief) {
   const std::string name = text_at(study, "name");
   if (const json& failure = look(study, {"lock_failure"}); failure.is_object()) {
     return {fmt::format("{} failed, so it has no capacity to plan with.", name),
             text_at(failure, "message")};
   }
-  if (look(study, {"highest_rate_per_s"}).is_object()) return confirmed_sentences(study);
+  if (look(study, {"highest_rate_per_s"}).is_object()) return confirmed_sentences(study, is_brief);
   const json& why = look(study, {"unconfirmed"});
   std::vector<std::string> lines;
   if (verdict_of(study).empty()) {
@@ -87,9 +92,9 @@ std::vector<std::string> measured_sentences(const json& study) {
                                 list_at(study, "objectives", " and ")));
   }
   if (why.is_object() && text_at(why, "reason") != text_at(look(study, {"answer"}), "reason")) {
-    lines.push_back(text_at(why, "reason") + " " + text_at(why, "fix"));
+    lines.push_back(text_at(why, "reason") + (is_brief ? "" : " " + text_at(why, "fix")));
   }
-  if (look(study, {"limit_per_s"}).is_object()) lines.push_back(limit_sentence(study));
+  if (look(study, {"limit_per_s"}).is_object()) lines.push_back(limit_sentence(study, is_brief));
   return lines;
 }
 
@@ -103,7 +108,8 @@ std::string setup_of(const json& study) {
   std::string setup =
       fmt::format("job {} on {}", text_at(study, "scenario"), text_at(study, "target"));
   if (real_of(look(study, {"clients"})) <= 0) return setup;
-  return fmt::format("{}, with {} clients", setup, text_at(study, "clients"));
+  return fmt::format("{}, with {}", setup,
+                     counted(report::count_of(look(study, {"clients"})), "client"));
 }
 
 std::string verdict_of(const json& study) {
@@ -120,8 +126,8 @@ std::string workload_of(const json& study) {
   return workload.empty() ? "" : "Workload: " + workload + ".";
 }
 
-std::vector<std::string> summary_of(const json& study) {
-  std::vector<std::string> lines = measured_sentences(study);
+std::vector<std::string> summary_of(const json& study, bool is_brief) {
+  std::vector<std::string> lines = measured_sentences(study, is_brief);
   const std::string verdict = verdict_of(study);
   if (verdict.empty()) {
     lines.push_back(workload_of(study));
@@ -130,7 +136,7 @@ std::vector<std::string> summary_of(const json& study) {
     const char* const verb = verdict == "YES"  ? "sustains"
                              : verdict == "NO" ? "cannot sustain"
                                                : "may or may not sustain";
-    const std::string fix = text_at(answer, "fix");
+    const std::string fix = is_brief ? "" : text_at(answer, "fix");
     if (text_at(answer, "cause") == "key" &&
         real_of(look(study, {"estimated_limit_per_s"})) > real_of(look(study, {"wanted_per_s"}))) {
       lines.insert(
@@ -147,9 +153,21 @@ std::vector<std::string> summary_of(const json& study) {
   return lines;
 }
 
+std::string plan_name(const json& line) {
+  const std::string name = text_at(line, "name");
+  return name == "distance from the edge" ? "headroom" : name;
+}
+
+bool is_from_invalid_run(const json& study, const json& figure) {
+  const json& invalid = look(study, {"invalid_runs"});
+  const json& run = element_at(look(figure, {"runs"}), 0);
+  return std::find(invalid.begin(), invalid.end(), run) != invalid.end();
+}
+
 void add_answer(const json& study, const std::string& text, report::sheet& to) {
   const std::string question = question_of(study) + ". ";
-  const std::size_t at = to.made_for == report::medium::html ? text.find(question) : text.npos;
+  const bool is_split = to.is_brief || to.made_for == report::medium::html;
+  const std::size_t at = is_split ? text.find(question) : text.npos;
   const std::size_t end = at == text.npos ? text.size() : at + question.size() - 1;
   to.conclusion.add(
       {text.substr(0, end), report::text_role::headline, report::tone_of(to.verdict)});

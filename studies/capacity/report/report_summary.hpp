@@ -16,15 +16,20 @@ std::string setup_of(const json& study);
 // "YES", "NO" or "UNKNOWN". Empty for a study without a wanted rate.
 std::string verdict_of(const json& study);
 
-// "20000/s with p99<100ms"
+// "20,000/s with p99<100ms"
 std::string question_of(const json& study);
 // Empty for a study of an older version.
 std::string workload_of(const json& study);
-// The result in a few paragraphs, the most important first.
-std::vector<std::string> summary_of(const json& study);
+// The result in a few paragraphs, the most important first. The brief form leaves out the margin
+// and the fix.
+std::vector<std::string> summary_of(const json& study, bool is_brief = false);
 
-// Adds the first paragraph of an answer in the color of the page. A page's headline is large, so
-// there it ends after the objectives.
+// Scripts look plan lines up by their names in the JSON report, so only the display differs.
+std::string plan_name(const json& line);
+bool is_from_invalid_run(const json& study, const json& figure);
+
+// Adds the first paragraph of an answer in the color of the page. On a page and in the brief form,
+// the headline ends after the objectives.
 void add_answer(const json& study, const std::string& text, report::sheet& to);
 
 }  // namespace lockmark::capacity

@@ -6,6 +6,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/report/figures.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::capacity {
@@ -22,7 +23,8 @@ std::int64_t objective::attempts_needed() const {
 config::parsed<objective> parse_objective(std::string_view text) {
   const auto less = text.find('<');
   if (less == std::string_view::npos) return config::expected(what, text);
-  const std::string_view name = trimmed(text.substr(0, less), " ");
+  std::string name = config::folded(trimmed(text.substr(0, less), " "));
+  if (const report::figure* const known = report::find_figure(name)) name = known->name;
   if (name.size() < 2 || name.front() != 'p') return config::expected(what, text);
   const auto percent = config::parse_number(name.substr(1));
   if (!percent || *percent <= 0 || *percent >= 100) {

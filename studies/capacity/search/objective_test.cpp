@@ -18,6 +18,15 @@ TEST(objective, is_read_as_it_is_printed) {
   EXPECT_EQ(*parse_objective(" p99 < 20ms "), (objective{0.99, 20'000'000}));
 }
 
+TEST(objective, accepts_every_name_of_a_percentile) {
+  for (const char* text : {"P99<20ms", "acquire_p99<20ms", "p99 latency < 20ms"}) {
+    const auto o = parse_objective(text);
+    ASSERT_TRUE(o) << text;
+    EXPECT_EQ(print_objective(*o), "p99<20ms");
+  }
+  EXPECT_FALSE(parse_objective("handoff_p99<20ms"));
+}
+
 TEST(objective, says_what_was_expected) {
   for (const char* text : {"", "p99", "99<20ms", "p<20ms", "p0<20ms", "p100<20ms", "p99<20",
                            "p99<0s", "p99>20ms", "mean<1ms"}) {

@@ -1,0 +1,20 @@
+// A capacity report for one screen. It ends with the answer, its reason and the next step.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "harness/report/sheet/sheet.hpp"
+#include "studies/capacity/report/json_text.hpp"
+
+namespace lockmark::capacity {
+
+void fill_brief_study(const json& study, report::sheet& to);
+
+// Puts the findings and notes that the conclusion lacks before it, the worst first.
+void add_brief_notes(const std::vector<json>& studies, report::sheet& to);
+
+// Adds the answer's fix, if it has one.
+void add_next_step(const json& answer, report::sheet& to, const std::string& lead = "Next");
+
+}  // namespace lockmark::capacity
