@@ -9,8 +9,8 @@ namespace {
 
 class terminal_writer {
  public:
-  terminal_writer(language in, std::size_t width, const style& look)
-      : in_(in), width_(std::max<std::size_t>(width, 20)), look_(look) {}
+  terminal_writer(const sheet& s, std::size_t width, const style& look)
+      : in_(s.in), is_brief_(s.is_brief), width_(std::max<std::size_t>(width, 20)), look_(look) {}
 
   void add(const sheet_section& section) {
     if (section.blocks.empty()) return;
@@ -18,6 +18,8 @@ class terminal_writer {
     if (!section.title.empty()) add_text({section.title});
     for (const sheet_block& block : section.blocks) {
       if (const auto* text = std::get_if<sheet_text>(&block)) {
+        const bool is_footnote = text->role == text_role::note && &block != &section.blocks.front();
+        if (is_brief_ && is_footnote && text_.ends_with("\n\n")) text_.pop_back();
         add_text(*text);
         continue;
       }
@@ -63,6 +65,7 @@ class terminal_writer {
   }
 
   language in_;
+  bool is_brief_;
   std::size_t width_;
   const style& look_;
   std::string text_;
@@ -71,7 +74,7 @@ class terminal_writer {
 }  // namespace
 
 std::string sheet_terminal(const sheet& s, std::size_t width, const style& look) {
-  terminal_writer out(s.in, width, look);
+  terminal_writer out(s, width, look);
   if (s.is_brief) {
     for (const sheet_section& section : s.sections) {
       if (!section.is_folded) out.add(section);
