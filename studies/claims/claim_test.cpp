@@ -231,5 +231,27 @@ TEST(claims_report, on_a_terminal) {
   }
 }
 
+std::string brief_claims(const std::vector<tested>& all) {
+  std::string text = report::render(output_of(all, "lockmark"), "text", {80, {}, true});
+  report::expect_lines_fit(text, 80);
+  EXPECT_LE(std::ranges::count(text, '\n'), 21) << text;
+  return text;
+}
+
+TEST(claims_report, fits_one_screen_with_the_refuted_claims_first) {
+  using testing::HasSubstr;
+  std::vector<tested> all;
+  for (const claim& c : read_claims(workloads::shipped_claims(), "claims.yaml")) {
+    all.push_back({c, evidence({}), {answer::confirmed, "it happened"}});
+    EXPECT_THAT(brief_claims({all.back()}), HasSubstr("\nVerdict: confirmed"));
+  }
+  all.back().verdict.is = answer::refuted;
+  all.front().verdict = {answer::inconclusive, "the runs overlap", answer::refuted, "no fsync"};
+  EXPECT_THAT(brief_claims(all),
+              testing::AllOf(HasSubstr("statement\n13     refuted"), HasSubstr("more claims"),
+                             HasSubstr("\n1 refuted: 13\n1 inconclusive: 1a\n"),
+                             testing::EndsWith("Explanation refuted: 1a\n")));
+}
+
 }  // namespace
 }  // namespace lockmark::claims

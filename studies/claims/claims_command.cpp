@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <map>
 
+#include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/next_step.hpp"
@@ -66,12 +67,22 @@ claims::evidence gather(const claims_options& g, const claims::claim& what, runn
                              x.job.substr(x.job.rfind('/') + 1),
                              jobs.try_emplace(x.job, x.job).first->second.resolve(g, changes)};
       if (i == 0) runs.folder().record_job(plan.row, plan.job);
-      if (auto run = runs.run_isolated(plan, "local:" + x.topology)) {
-        made[x.label].push_back(std::move(*run));
-      }
+      auto run = runs.resumed(plan);
+      const bool is_new = !run;
+      if (is_new) run = runs.run_isolated(plan, "local:" + x.topology);
+      runs.use_progress_bar().count_run(is_new && run);
+      if (run) made[x.label].push_back(std::move(*run));
     }
   }
   return claims::evidence(std::move(made));
+}
+
+std::uint64_t planned_runs(const claims_options& g, const std::vector<claims::claim>& all) {
+  std::uint64_t runs = 0;
+  for (const claims::claim& what : all) {
+    for (const claims::experiment& x : what.experiments) runs += repetitions_of(g, x);
+  }
+  return runs;
 }
 
 int test_claims(const context& c, const claims_options& g, runner& runs) {
@@ -84,11 +95,13 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
       runs.save(fmt::format("claims.{}", format), report::render(of, format));
     }
   };
-  for (const claims::claim& what : chosen(g)) {
+  const std::vector<claims::claim> planned = chosen(g);
+  runs.use_progress_bar().set_runs_in_all(planned_runs(g, planned));
+  for (const claims::claim& what : planned) {
     if (runner::is_interrupted()) break;
     claims::evidence found = gather(g, what, runs);
     const claims::judgement verdict = judge(what, found);
-    runs.say(
+    runs.log(
         fmt::format("claim {}: {}: {}", what.id, claims::name_of(verdict.is), verdict.because));
     all.push_back({what, std::move(found), verdict});
     save(runs.publish(result()));
@@ -101,7 +114,25 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
   return runs.finish(whole);
 }
 
+void print_one_line_each(const std::vector<claims::claim>& all) {
+  constexpr std::string_view ellipsis = "...";
+  const std::size_t width = std::max<std::size_t>(width_of(stdout), 20);
+  for (const claims::claim& c : all) {
+    std::string line = fmt::format("{:3}  {}", c.id, c.says);
+    if (line.size() > width) {
+      line.resize(line.rfind(' ', width - ellipsis.size()));
+      line += ellipsis;
+    }
+    fmt::print("{}\n", line);
+  }
+  fmt::print("\nName a claim to see its whole statement and its prediction.\n");
+}
+
 int print_list(const claims_options& g) {
+  if (g.ids.empty() && is_brief(stdout, g.output.verbose)) {
+    print_one_line_each(chosen(g));
+    return 0;
+  }
   for (const claims::claim& c : chosen(g)) {
     print_columns(fmt::format("{:3}  {}\n     predicted: {}\n", c.id, c.says, c.predicts));
   }

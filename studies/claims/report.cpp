@@ -11,6 +11,7 @@
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/claims/summary.hpp"
 
 namespace lockmark::claims {
 namespace {
@@ -89,8 +90,8 @@ report::sheet_table experiments_table(const tested& t) {
                             {{"", "experiment", false},
                              {"", "lock", false, true},
                              {"", "job", false, true},
-                             {"", "throughput"},
-                             {"", "success"},
+                             {"", "TPS"},
+                             {"", "success rate"},
                              {"", "p50"},
                              {"", "p99"},
                              {"", "runs with violations"}}};
@@ -120,7 +121,8 @@ void add_claim(const tested& t, const std::string& program, report::sheet& to) {
   const bool is_terminal = to.made_for == medium::terminal;
   report::sheet_section& section =
       to.add_section(is_terminal ? fmt::format("Claim {}: {}.", t.what.id, t.what.says)
-                                 : fmt::format("{}. {}", t.what.id, t.what.says));
+                                 : fmt::format("{}. {}", t.what.id, t.what.says),
+                     to.made_for == medium::html);
   section.add({.text = verdict_sentence(t), .emphasis = std::string(name_of(t.verdict.is))});
   section.add({.text = "Prediction: " + t.what.predicts, .indent = indent});
   section.add({.text = "Explanation: " + t.what.mind, .indent = indent});
@@ -136,6 +138,32 @@ void add_claim(const tested& t, const std::string& program, report::sheet& to) {
   // Pages are shared, so they do not have the path of this user's program.
   section.add({.text = "To reproduce:",
                .command = is_terminal ? command_for(t.what, program) : command_for(t.what)});
+}
+
+void add_brief_claim(const tested& t, report::sheet& to) {
+  report::sheet_section& section =
+      to.add_section(fmt::format("Claim {}: {}.", t.what.id, t.what.says));
+  section.add({.text = t.what.mind, .indent = 2});
+  to.conclusion.add({verdict_sentence(t)});
+  if (t.verdict.explanation.empty()) return;
+  to.conclusion.add({fmt::format("Explanation: {}.", name_of(t.verdict.explained))});
+}
+
+void fill_claims(const std::vector<tested>& all, const std::string& program, report::sheet& to) {
+  to.title = "Claims about distributed locks";
+  if (to.is_brief && all.size() == 1) {
+    add_brief_claim(all.front(), to);
+    return;
+  }
+  if (to.is_brief || to.made_for == medium::html) {
+    to.conclusion.add_all(tally(all), report::text_role::line);
+  }
+  if (to.is_brief) {
+    if (!all.empty()) to.sections.push_back(first_statements(all, to.width));
+    return;
+  }
+  if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(all));
+  for (const tested& t : all) add_claim(t, program, to);
 }
 
 report::record experiment_record(const tested& t, const experiment& x) {
@@ -200,11 +228,7 @@ std::string command_for(const claim& c, const std::string& program) {
 
 report::output output_of(const std::vector<tested>& all, const std::string& program) {
   const auto shared = std::make_shared<const std::vector<tested>>(all);
-  const auto fill = [shared, program](report::sheet& to) {
-    to.title = "Claims about distributed locks";
-    if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(*shared));
-    for (const tested& t : *shared) add_claim(t, program, to);
-  };
+  const auto fill = [shared, program](report::sheet& to) { fill_claims(*shared, program, to); };
   const auto document = [shared](const verdicts::verdict& v) {
     json list = json::array();
     for (const tested& t : *shared) list.push_back(json_of(t));

@@ -95,7 +95,7 @@ TEST(claims, are_put_to_the_test) {
   EXPECT_EQ(read_text(dir / "out/claims.md"), e.out);
 }
 
-// Trials that cannot be made are told one by one; the claims are judged by those that could be.
+// A reason for failed runs is printed once. The claims are judged by the other runs.
 TEST(claims, go_on_where_servers_do_not_start) {
   const scratch dir;
   const std::string out = (dir / "out").string();
@@ -104,7 +104,8 @@ TEST(claims, go_on_where_servers_do_not_start) {
   const ended e = run(dir.path(), {"claims", "3a", "3b", "--quiet", "--out", out});
   setenv("PATH", programs.c_str(), 1);
   EXPECT_EQ(e.status, 2) << e.out;
-  EXPECT_THAT(e.err, AllOf(HasSubstr("lockmark: claim 3a: "), HasSubstr("lockmark: claim 3b: "),
+  EXPECT_THAT(e.err, AllOf(HasSubstr("lockmark: claim 3a: "),
+                           testing::Not(HasSubstr("lockmark: claim 3b: ")),
                            HasSubstr("redis-server was not found in PATH")));
   EXPECT_THAT(e.out, AllOf(HasSubstr("### 3a. "), HasSubstr("### 3b. "),
                            HasSubstr("**inconclusive**, based on 0 runs of each experiment")));
