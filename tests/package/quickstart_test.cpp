@@ -97,7 +97,7 @@ TEST_F(quickstart, builds_where_nothing_is_installed) {
                            HasSubstr("3 to 6 minutes\n* save the results in runs/quickstart"),
                            Not(HasSubstr("install Debian packages")),
                            HasSubstr(fmt::format("build/release/bin/{}", measures)),
-                           HasSubstr("\n  build/release/bin/lockmark try\n")));
+                           HasSubstr(": build/release/bin/lockmark try\n")));
   EXPECT_THAT(builds(), HasSubstr("--build --preset release"));
   EXPECT_THAT(builds(), HasSubstr("-DLOCKMARK_BUILD_TESTS=OFF -DLOCKMARK_WERROR=OFF"));
 }
@@ -118,7 +118,7 @@ TEST_F(quickstart, takes_the_installed_one_of_the_same_version) {
   EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("* use {}, version {}", path, version())),
                            Not(HasSubstr("* build lockmark")),
                            HasSubstr(fmt::format("{}/{}", bin_.string(), measures)),
-                           HasSubstr("\n  lockmark try\n")));
+                           HasSubstr(": lockmark try\n")));
   EXPECT_EQ(builds(), "");
 }
 
