@@ -9,6 +9,7 @@
 #include "deploy/local/error.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/next_step.hpp"
 #include "runner/servers/any_server.hpp"
@@ -275,7 +276,7 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
     const executed done = runner_.measure(plan, *row.where, std::move(request));
     row.record->add(repetition, done.written);
     if (!done.result.why.empty()) {
-      runner_.say(fmt::format("lockmark: {}: {}", printable(plan.row), done.result.why));
+      runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done.result.why));
     }
     if (runner_.is_time_to_save()) save(false);
   } catch (const no_server& failure) {
@@ -330,10 +331,16 @@ int table_maker::finish() {
   const report::output result = runner_.ended(with_sweep_gaps(table_).output(in, given_.wide));
   runner_.save_report(result);
   const std::filesystem::path& out = runner_.folder().path();
-  std::string next_steps = "\n";
+  const bool is_short = is_brief(stdout, given_.output.verbose);
+  std::string next_steps = is_short ? "" : "\n";
   const std::string next = next_command(context_, table_.comparison().rows, out);
-  if (!next.empty()) next_steps += text_of({"closing_next", {next}}, in) + "\n";
-  next_steps += text_of({"closing_report", {(out / "report.html").string()}}, in) + "\n";
+  // The runner says how to resume, and on a terminal it names the report.
+  if (!next.empty() && !runner::is_interrupted()) {
+    next_steps += text_of({"closing_next", {next}}, in) + "\n";
+  }
+  if (!is_short || given_.output.quiet) {
+    next_steps += text_of({"closing_report", {(out / "report.html").string()}}, in) + "\n";
+  }
   return runner_.finish(result, next_steps);
 }
 

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
@@ -29,7 +30,7 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   const std::uint64_t clients = job.clients_in_all();
   // The clients of an open loop can differ between locks.
   if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
-    add("clients", clients == 1 ? "load_one_client" : "load_clients", {std::to_string(clients)});
+    add("clients", clients == 1 ? "load_one_client" : "load_clients", {with_separators(clients)});
   }
   if (!job.trace_file.empty()) {
     add("trace.file", "load_trace", {});
@@ -52,7 +53,7 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
     add("hold", "load_hold", {config::print_distribution(job.hold)});
   }
   if (!job.think.always_zero()) add("think", "load_think", {config::print_distribution(job.think)});
-  if (job.burst > 0) add("burst", "load_burst", {std::to_string(job.burst)});
+  if (job.burst > 0) add("burst", "load_burst", {with_separators(job.burst)});
   if (job.work != work_pool::none)
     add("work", "load_work", {config::text_form<work_pool>::print(job.work)});
   if (clients > 1 && job.operations.empty())
@@ -107,7 +108,7 @@ report::row table_record::merged(const recorded_row& of) const {
     if (sweep_key.starts_with("options.")) r.implementation = of.implementation;
   }
   if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
-    r.reasons.push_back({"table_few_samples", {std::to_string(preset_samples)}});
+    r.reasons.push_back({"table_few_samples", {with_separators(preset_samples)}});
   }
   return with_backend_labels(std::move(r));
 }

@@ -71,7 +71,8 @@ class SameNumbers(TableTest):
         if row[name] == "":
             self.assertEqual(cell, "-")
             return
-        sign, digits, unit = re.fullmatch(r"([<>]=? ?)?([\d.]+) ?(\S*)", cell).groups("")
+        sign, digits, unit = re.fullmatch(r"([<>]=? ?)?([\d.,]+) ?(\S*)", cell).groups("")
+        digits = digits.replace(",", "")
         last_digit = 10 ** -len(digits.partition(".")[2])
         self.assertAlmostEqual(float(digits), float(row[name].lstrip("> ")) / UNITS[unit],
                                delta=last_digit, msg=f"{name} of {wanted}")
@@ -87,7 +88,7 @@ class SameNumbers(TableTest):
             for cell, (scenario, name) in zip(cells, columns, strict=False):
                 self.check(cell, rows, name, lock=lock, scenario=scenario)
         page = self.read("report.html")
-        places = [page.index(part) for part in ("Highest throughput", "<table>", "<svg")]
+        places = [page.index(part) for part in ("Highest TPS", "<table>", "<svg")]
         self.assertEqual(places, sorted(places))
 
     def test_sweep(self):
@@ -108,7 +109,7 @@ class SameNumbers(TableTest):
         for backend, _, lock, *cells in shown:
             for cell, name in zip(cells, ("success_rate", "tps", "samples"), strict=False):
                 self.check(cell, rows, name, lock=f"{backend}/{lock}")
-            self.assertGreaterEqual(int(cells[2]), 10_000)
+            self.assertGreaterEqual(int(cells[2].replace(",", "")), 10_000)
 
 
 class SweepVerdicts(TableTest):

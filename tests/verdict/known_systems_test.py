@@ -183,7 +183,7 @@ class Quick(Case):
         html = page.read_text()
         process.kill()
         self.assertEqual(banner(html), "doubtful")
-        self.assertNotIn("Highest throughput", html)
+        self.assertNotIn("Highest TPS", html)
 
 
 if __name__ == "__main__":

@@ -227,9 +227,9 @@ class table_fitter {
   void try_dense_numbers() {
     const auto spaced = table_.rows;
     change_cells([this](sheet_cell& cell, std::size_t c) {
-      const bool is_quantity = cell.text.find_first_of("0123456789") <= 3 &&
-                               std::ranges::count(cell.text, ' ') <= 2 &&
-                               cell.text.size() - cell.text.rfind(' ') <= 3;
+      const bool is_quantity =
+          cell.text.find_first_of("0123456789") <= 3 && std::ranges::count(cell.text, ' ') <= 2 &&
+          (cell.text.size() - cell.text.rfind(' ') <= 3 || cell.text.starts_with(">= "));
       if (table_.columns[c].is_number && is_quantity) std::erase(cell.text, ' ');
     });
     if (fits(shown_, width_)) return;

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <memory>
 #include <set>
+#include <span>
 
 #include "harness/base/lists.hpp"
-#include "studies/table/comparison/findings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
+#include "studies/table/rows/findings.hpp"
+#include "studies/table/rows/summary.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {
@@ -80,38 +82,10 @@ void add_method(const comparison& c, sheet& to) {
   to.add_method(provenance_lines(provenance_of_rows(c.rows), to.in));
 }
 
-// The scenarios in which a holder dies are ranked by their recovery time, in closing_text().
-void add_fastest(const findings& found, const row_refs& rows, bool names_scenario,
-                 layout_parts& to) {
-  if (std::ranges::any_of(rows, [](const row* r) { return (*r)["recovery"].value.has_value(); })) {
-    return;
-  }
-  const bool at_rate = std::ranges::any_of(rows, &row::at_rate);
-  message subject{at_rate ? "table_wait" : "table_throughput", {}};
-  if (names_scenario) subject = {subject.id + "_in", {scenario_text(*rows.front(), to.in)}};
-  found.add_best(rows, at_rate ? "p99" : "tps", subject, to);
-}
-
-// Its table is the one with all metrics.
 void add_by_scenario(const comparison& c, layout_parts& to) {
-  const findings found(c.rows, to.in);
+  findings found(c.rows, to);
   to.title = translated("Lock comparison", to.in);
-  const auto scenario_of = [&to](const row& r) { return scenario_text(r, to.in); };
-  const std::vector<std::string> scenarios = distinct(c.rows, scenario_of);
-  for (const std::string& scenario : scenarios) {
-    const message title{"closing_in", {translated("Throughput versus latency", to.in), scenario}};
-    sheet_chart chart{
-        text_of(title, to.in), {"TPS", unit::rate}, {translated("p99 wait", to.in), unit::time}};
-    row_refs rows;
-    for (const row& r : c.rows) {
-      if (scenario_of(r) != scenario) continue;
-      rows.push_back(&r);
-      chart.series.push_back({found.name(r)});
-      add_throughput_point(&r, &r, "p99", chart.series.back());
-    }
-    to.charts.push_back(std::move(chart));
-    add_fastest(found, rows, scenarios.size() > 1, to);
-  }
+  add_scenarios(c.rows, found, to);
   found.add_class_limits(to);
   if (std::string text = closing_text(c.rows, to.in); !text.empty() && to.names_winners) {
     to.conclusion.push_back(std::move(text));
@@ -123,23 +97,32 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
   found.add_list(undeclared, "closing_undeclared", to);
 }
 
-void fill_comparison(const comparison& c, bool wide, sheet& to) {
-  const verdicts::obligation* const open =
-      to.verdict.obligations().find(verdicts::kind::completed, verdicts::state::unknown);
-  layout_parts parts{.in = to.in, .names_winners = open == nullptr};
-  switch (c.shape) {
-    case layout::overview: add_overview(c, parts); break;
-    case layout::topologies: add_topologies(c, parts); break;
-    case layout::sweep: add_sweep(c, parts); break;
-    case layout::by_scenario: add_by_scenario(c, parts); break;
-  }
-  to.title = parts.title;
-  to.conclusion.add_all(parts.conclusion, text_role::line);
-  add_method(c, to);
+// The answer, the main table and the charts come before all details.
+void fill_page(const comparison& c, layout_parts parts, sheet& to) {
+  add_answer(c.rows, parts, to);
+  sheet_section& pictures = to.add_section();
+  pictures.add_table(std::move(parts.tables.at(0)));
+  if (c.repeats > 1) pictures.add({sentence_of({"page_bars", {}}, to.in), text_role::note});
+  for (sheet_chart& chart : parts.charts) pictures.add_chart(std::move(chart));
+  for (sheet_table& table : std::span(parts.tables).subspan(1))
+    pictures.add_table(std::move(table));
+  add_operations(c.rows, to);
+  if (c.full) to.sections.push_back(tps_by_topology(c.rows, to.in));
+  to.add_section(translated("Notes", to.in)).add_all(parts.notes, text_role::note);
+  sheet_section& details = to.add_section(translated("Findings", to.in), true);
+  details.add_all(parts.conclusion, text_role::item);
+  for (sheet_table& table : parts.verdict_tables) details.add_table(std::move(table));
+  to.add_section(translated("All metrics", to.in), true).blocks =
+      metrics_section(c.rows, to.made_for, to.in, false).blocks;
+}
 
-  const bool is_html = to.made_for == medium::html;
-  const bool shows_all_metrics = c.shape == layout::by_scenario || (wide && !is_html);
-  if (shows_all_metrics) {
+void fill_text(const comparison& c, layout_parts parts, bool wide, sheet& to) {
+  if (to.is_brief) {
+    add_answer(c.rows, parts, to);
+  } else {
+    to.conclusion.add_all(parts.conclusion, text_role::line);
+  }
+  if (c.shape == layout::by_scenario || wide) {
     to.sections.push_back(metrics_section(c.rows, to.made_for, to.in, wide));
   } else {
     sheet_section& tables = to.add_section();
@@ -148,15 +131,28 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
   }
   for (sheet_table& table : parts.verdict_tables) to.sections.back().add_table(std::move(table));
   add_operations(c.rows, to);
-  if (c.full && to.made_for != medium::terminal) {
+  if (c.full && to.made_for == medium::markdown) {
     to.sections.push_back(tps_by_topology(c.rows, to.in));
   }
-  if (!is_html) return;
-  sheet_section& charts = to.add_section();
-  for (sheet_chart& chart : parts.charts) charts.add_chart(std::move(chart));
-  if (shows_all_metrics) return;
-  to.add_section(translated("All metrics", to.in), true).blocks =
-      metrics_section(c.rows, to.made_for, to.in, false).blocks;
+}
+
+void fill_comparison(const comparison& c, bool wide, sheet& to) {
+  layout_parts parts = parts_for(to);
+  switch (c.shape) {
+    case layout::overview: add_overview(c, parts); break;
+    case layout::topologies: add_topologies(c, parts); break;
+    case layout::sweep: add_sweep(c, parts); break;
+    case layout::by_scenario: add_by_scenario(c, parts); break;
+  }
+  to.title = parts.title;
+  add_method(c, to);
+  if (parts.is_page) {
+    fill_page(c, std::move(parts), to);
+  } else if (to.is_brief && !wide) {
+    fill_screen(c.rows, parts, to);
+  } else {
+    fill_text(c, std::move(parts), wide, to);
+  }
 }
 
 }  // namespace

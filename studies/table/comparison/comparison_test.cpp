@@ -61,23 +61,23 @@ TEST(overview, has_one_row_per_lock_with_the_fastest_first) {
   const sheet s = sheet_of(two_locks(), language::english);
   ASSERT_EQ(table_in(s).rows.size(), 2U);
   EXPECT_THAT(texts_in(table_in(s).rows[0]),
-              ElementsAre("redis/redisson*", "123456", "1.2 ms", "99.98 %", "12.3 ms", "0.88",
+              ElementsAre("redis/redisson*", "123,456", "1.2 ms", "99.98 %", "12.3 ms", "0.88",
                           "held, best-effort"));
   EXPECT_THAT(texts_in(s.sections.at(0)),
               ElementsAre(HasSubstr("reimplementation, not the original code (Redisson)")));
-  EXPECT_THAT(texts_in(s.conclusion), Contains("Highest throughput on many keys, by safety class: "
-                                               "redis/redisson with 123456 TPS (best-effort)."));
+  EXPECT_THAT(texts_in(s.conclusion), Contains("Highest TPS on many keys, by safety class: "
+                                               "redis/redisson with 123,456 TPS (best-effort)."));
   EXPECT_EQ(texts_in(s.conclusion).back(), "No safety violation was observed.");
 }
 
-TEST(overview, fits_100_columns_with_bounds_and_notes) {
+TEST(overview, fits_110_columns_with_bounds_and_notes) {
   comparison c = two_locks();
   for (row& r : c.rows) {
     r.bound = true;
     r.reasons = {message("busy_worker", {"97", "80"}), message("never_granted", {"16", "1"})};
   }
   const sheet s = sheet_of(c, language::english);
-  EXPECT_EQ(sheet_terminal(s, 100), sheet_terminal(s, 1000));
+  EXPECT_EQ(sheet_terminal(s, 110), sheet_terminal(s, 1000));
   EXPECT_EQ(texts_in(s.sections.at(0)).size(), 3U);
 }
 
@@ -115,7 +115,7 @@ TEST(sweep, has_one_line_per_lock) {
   EXPECT_THAT(texts_in(table_in(s).rows.at(1)),
               ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂"));
   const sheet page = sheet_of(c, language::english, medium::html);
-  const auto& chart = std::get<sheet_chart>(page.sections.at(1).blocks.at(1));
+  const auto& chart = std::get<sheet_chart>(page.sections.at(0).blocks.at(1));
   ASSERT_EQ(chart.series.size(), 2U);
   EXPECT_EQ(chart.series[1].points.size(), 3U);
 }
@@ -143,9 +143,9 @@ TEST(conclusion, names_the_fastest_lock_with_a_class_in_every_layout) {
         texts_in(sheet_of(with_unguaranteed_locks(shape), language::english).conclusion);
     ASSERT_GE(sentences.size(), 3U);
     EXPECT_THAT(sentences[0],
-                HasSubstr("by safety class: redis/redisson with 123456 TPS (best-effort)."));
-    EXPECT_EQ(sentences[1], "redis/setnx reached 200000 TPS, but it has no safety guarantee.");
-    EXPECT_EQ(sentences[2], "mine.py reached 150000 TPS, but it declares no safety class.");
+                HasSubstr("by safety class: redis/redisson with 123,456 TPS (best-effort)."));
+    EXPECT_EQ(sentences[1], "redis/setnx reached 200,000 TPS, but it has no safety guarantee.");
+    EXPECT_EQ(sentences[2], "mine.py reached 150,000 TPS, but it declares no safety class.");
   }
 }
 
@@ -155,7 +155,7 @@ TEST(conclusion, names_the_fastest_lock_of_each_class_and_what_breaks_it) {
     if (r.lock.starts_with("mysql")) r.safety_class = "transaction";
   }
   EXPECT_THAT(texts_in(sheet_of(c, language::english).conclusion),
-              AllOf(Contains(HasSubstr("redis/redisson with 123456 TPS (best-effort); "
+              AllOf(Contains(HasSubstr("redis/redisson with 123,456 TPS (best-effort); "
                                        "mysql/optimistic_version with 900 TPS (transaction)")),
                     Contains(HasSubstr("a paused holder or a failover (best-effort)"))));
 }
@@ -189,7 +189,7 @@ TEST(conclusion, gives_no_guarantee_for_locks_that_were_not_tested) {
     r.obligations.leave_open(verdicts::kind::exclusion, {"untested_one_client", {}});
   }
   EXPECT_EQ(texts_in(sheet_of(c, language::english).conclusion).at(1),
-            "Highest throughput on many keys: redis/redisson with 123456 TPS, but its mutual "
+            "Highest TPS on many keys: redis/redisson with 123,456 TPS, but its mutual "
             "exclusion was not tested.");
 }
 
@@ -210,10 +210,10 @@ TEST(comparison_output, fits_80_columns_and_has_its_provenance_in_every_layout) 
 TEST(topologies, has_the_same_numbers_in_chinese) {
   const comparison c{.shape = layout::topologies, .rows = {measured_row()}};
   EXPECT_THAT(sheet_markdown(sheet_of(c, language::english)),
-              HasSubstr("| redis | redis | lua | 99.98 % | 1234 | 20000 | 12.3 ms | held |"));
+              HasSubstr("| redis | redis | lua | 99.98 % | 1,234 | 20,000 | 12.3 ms | held |"));
   EXPECT_THAT(sheet_markdown(sheet_of(c, language::chinese)),
               AllOf(HasSubstr("| 锁 | 集群模式 | 实现方式 | 获取成功率 | TPS | 样本数 |"),
-                    HasSubstr("| 99.98 % | 1234 | 20000 | 12.3 ms | 保持互斥 |")));
+                    HasSubstr("| 99.98 % | 1,234 | 20,000 | 12.3 ms | 保持互斥 |")));
 }
 
 }  // namespace

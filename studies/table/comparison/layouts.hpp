@@ -2,7 +2,7 @@
 #pragma once
 
 #include "studies/table/comparison/comparison.hpp"
-#include "studies/table/comparison/findings.hpp"
+#include "studies/table/rows/findings.hpp"
 
 namespace lockmark::report {
 

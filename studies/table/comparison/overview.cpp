@@ -2,25 +2,26 @@
 #include <algorithm>
 #include <array>
 
-#include "studies/table/comparison/findings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
+#include "studies/table/rows/findings.hpp"
 
 namespace lockmark::report {
 namespace {
 
 struct overview_column {
   std::string_view group, scenario, metric;
+  int drop_order = 0;       // in the brief form
   std::string_view head{};  // empty: the metric's own heading
 };
 
 constexpr std::array overview_columns{
-    overview_column{"many keys", peak_scenario, "tps", "peak TPS"},
-    overview_column{"1 client", latency_scenario, "p50"},
-    overview_column{"one hot key", hot_key_scenario, "success_rate"},
-    overview_column{"one hot key", hot_key_scenario, "p99", "p99 wait"},
-    overview_column{"one hot key", hot_key_scenario, "fairness"}};
+    overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
+    overview_column{"1 client", latency_scenario, "p50", 3},
+    overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
+    overview_column{"one hot key", hot_key_scenario, "p99"},
+    overview_column{"one hot key", hot_key_scenario, "fairness", 2}};
 
 // Null if the table was interrupted before that scenario.
 const row* in_scenario(const row_refs& rows, std::string_view scenario) {
@@ -36,12 +37,14 @@ row_refs column_of(const std::vector<row_refs>& locks, std::string_view scenario
   return rows;
 }
 
-sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, language in) {
-  const auto t = [in](std::string_view english) { return translated(english, in); };
+sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
+                           const layout_parts& form) {
+  const auto t = [&form](std::string_view english) { return translated(english, form.in); };
   sheet_table table{.title = "", .columns = {{"", t("lock"), false}}};
   for (const overview_column& c : overview_columns) {
-    const std::string_view head = c.head.empty() ? known_figure(c.metric).column.head : c.head;
-    table.columns.push_back({t(c.group), t(head)});
+    table.columns.push_back({.group = t(c.group),
+                             .name = c.head.empty() ? metric_heading(c.metric, form.in) : t(c.head),
+                             .drop_order = form.is_brief ? c.drop_order : 0});
   }
   table.columns.push_back({"", t("safety"), false});
   if (found.has_several_topologies()) {
@@ -54,14 +57,7 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, 
     for (const overview_column& c : overview_columns) {
       cells.push_back(found.metric_cell(in_scenario(lock, c.scenario), c.metric));
     }
-    cells.push_back(found.exclusion_cell(lock));
-    if (!std::ranges::all_of(lock, &row::is_unmeasured))
-      cells.back().text += ", " + t(first.shown_safety());
-    const auto unfinished =
-        std::ranges::find_if(lock, [](const row* r) { return !r->complete && !r->failed(); });
-    if (unfinished != lock.end() && !(*unfinished)->is_unmeasured()) {
-      cells.back().text += ", " + t(state_text(**unfinished));
-    }
+    cells.push_back(found.safety_cell(lock));
     if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
     table.rows.push_back(std::move(cells));
   }
@@ -71,14 +67,12 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, 
 sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& found,
                            bool of_hot_key, language in) {
   sheet_chart chart{
-      translated(
-          of_hot_key ? "Throughput versus wait time on a hot key" : "Throughput versus latency",
-          in),
+      translated(of_hot_key ? "TPS versus latency on a hot key" : "TPS versus latency", in),
       {translated("peak TPS on many keys", in), unit::rate},
-      {translated(of_hot_key ? "p99 wait on one hot key" : "p50 latency with one client", in),
+      {translated(of_hot_key ? "p99 latency on one hot key" : "p50 latency with one client", in),
        unit::time}};
   for (const row_refs& lock : locks) {
-    chart.series.push_back({found.name(*lock.front())});
+    chart.series.push_back(found.series(*lock.front()));
     add_throughput_point(in_scenario(lock, peak_scenario),
                          in_scenario(lock, of_hot_key ? hot_key_scenario : latency_scenario),
                          of_hot_key ? "p99" : "p50", chart.series.back());
@@ -101,15 +95,17 @@ void add_overview(const comparison& c, layout_parts& to) {
   }
   std::ranges::stable_partition(
       locks, [](const row_refs& lock) { return std::ranges::none_of(lock, &row::failed); });
-  findings found(c.rows, to.in);
+  findings found(c.rows, to);
   to.title = translated("Lock comparison", to.in);
-  to.tables = {overview_table(locks, found, to.in)};
+  to.tables = {overview_table(locks, found, to)};
+  to.sources = locks;
   found.add_notes(to);
   to.charts = {overview_chart(locks, found, false, to.in),
                overview_chart(locks, found, true, to.in)};
 
   found.add_best(column_of(locks, peak_scenario), "tps", {"table_peak", {}}, to);
   found.add_best(column_of(locks, latency_scenario), "p50", {"table_latency", {}}, to);
+  found.add_winner(column_of(locks, hot_key_scenario), "p99", {"table_hot_key", {}}, to);
   row_refs even = column_of(locks, hot_key_scenario);
   std::erase_if(even, [&found](const row* r) {
     return !r->valid || found.has_failed(*r) || waits_of(*r) != waits::even;

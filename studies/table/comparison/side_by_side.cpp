@@ -12,8 +12,10 @@
 #include "harness/report/verdict_view.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
-#include "studies/table/comparison/findings.hpp"
+#include "studies/table/comparison/largest_changes.hpp"
 #include "studies/table/rows/columns.hpp"
+#include "studies/table/rows/findings.hpp"
+#include "studies/table/rows/short_verdict.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {
@@ -38,14 +40,6 @@ std::string one_or_both(const std::string& a, const std::string& b) {
 std::string workload_of(const comparison& c, const std::string& scenario, language in) {
   const auto found = std::ranges::find(c.workloads, scenario, &workload_text::scenario);
   return found == c.workloads.end() ? "" : joined(texts_of(found->clauses, in));
-}
-
-sheet_cell change_cell(const metric_change& change, language in) {
-  if (change.kind == change_kind::unknown) return {"-"};
-  const std::string size = change.relative ? fmt::format("{:+.1f} % ", 100 * *change.relative) : "";
-  if (!change.is_real()) return {size + "?"};
-  const std::string word = translated(change_name(change.kind), in);
-  return {size + word, tone_of(change), word};
 }
 
 sheet_cell side_cell(const row& r, const figure& f, const sheet& to) {
@@ -114,7 +108,10 @@ class two_tables {
       facts.insert(facts.begin(), side.name);
       to.method.push_back(text_of({"closing_in", {side.letter, joined(facts, {}, "; ")}}, in_));
     }
-    sheet_section& tables = to.add_section();
+    const bool is_page = to.made_for == medium::html;
+    if (to.is_brief || is_page) add_summary(to);
+    if (to.is_brief) return;
+    sheet_section& tables = to.add_section(is_page ? translated("All changes", in_) : "");
     const auto scenario_of = [this](const row_pair& p) { return scenario_text(p.either(), in_); };
     for (const std::string& scenario : distinct(pairs_, scenario_of)) {
       std::vector<row_pair> its = pairs_;
@@ -125,7 +122,7 @@ class two_tables {
     if (!tables.blocks.empty())
       tables.add({sentence_of({"sides_legend", {}}, in_), text_role::note});
     for (const table_side& side : sides_) add_unmatched(side, to);
-    add_conclusion(to);
+    add_conclusion(is_page ? to.add_section(translated("Findings", in_)) : to.conclusion);
   }
 
   std::string as_json(const verdicts::verdict& v) const {
@@ -346,7 +343,33 @@ class two_tables {
     return distinct(all);
   }
 
-  void add_conclusion(sheet& to) const {
+  void add_summary(sheet& to) const {
+    std::vector<labeled_change> changes;
+    for (const row_pair& p : pairs_) {
+      const std::string label = label_of(p) + ", " + scenario_text(p.either(), in_);
+      for (const figure& f : compared_metrics()) {
+        if (p.is_matched() && is_informative(f, {p}))
+          changes.push_back({label, p, &f, change_of(p, f)});
+      }
+    }
+    to.sections.push_back(largest_changes(changes, in_));
+    const auto count = [&changes](change_kind kind) {
+      return std::ranges::count(changes, kind, [](const auto& c) { return c.change.kind; });
+    };
+    const auto gains = count(change_kind::better);
+    const message counts{"sides_counts",
+                         {std::to_string(count(change_kind::worse)), std::to_string(gains)}};
+    std::vector<std::string> answers{
+        sentence_of({"sides_names", {sides_[0].name, sides_[1].name}}, in_),
+        sentence_of(counts, in_)};
+    if (std::ranges::any_of(sides_[0].table.rows, &row::failed)) {
+      answers.push_back(sentence_of({"sides_a_failed", {}}, in_));
+    }
+    if (!differences(in_).empty()) answers.push_back(sentence_of({"sides_differ", {}}, in_));
+    add_short_verdict(sides_[1].table.rows, {"sides_none_worse", {}}, answers, to);
+  }
+
+  void add_conclusion(sheet_section& to) const {
     std::vector<std::string> sentences = differences(in_);
     const auto label = [this](const row_pair& p) {
       return label_of(p) + ", " + scenario_text(p.either(), in_);
@@ -377,7 +400,7 @@ class two_tables {
       sentences.push_back(
           sentence_of({has_matches ? "sides_no_change" : "sides_no_match", {}}, in_));
     }
-    to.conclusion.add_all(sentences, text_role::line);
+    to.add_all(sentences, text_role::line);
   }
 
   std::array<table_side, 2> sides_;

@@ -54,9 +54,9 @@ TEST(side_by_side, shows_changes_and_unmatched_rows_in_every_format) {
   const std::string text = render(result, "text", {80});
   expect_lines_fit(text, 80);
   EXPECT_THAT(
-      text, AllOf(HasSubstr("1000  500  -50.0 % worse"), HasSubstr("+0.0 % ?"),
-                  HasSubstr("Only in A"), HasSubstr("Only in B"),
-                  HasSubstr("Worse in B: redis/lua, contended (TPS)."), Not(HasSubstr("differ"))));
+      text, AllOf(HasSubstr("1,000  500  2.0x worse"), HasSubstr(" 0 % ?"), HasSubstr("Only in A"),
+                  HasSubstr("Only in B"), HasSubstr("Worse in B: redis/lua, contended (TPS)."),
+                  Not(HasSubstr("differ"))));
   EXPECT_THAT(render(result, "junit"), HasSubstr("failures=\"1\" errors=\"0\" skipped=\"2\""));
 }
 

@@ -2,9 +2,10 @@
 #include <algorithm>
 
 #include "harness/report/text.hpp"
-#include "studies/table/comparison/findings.hpp"
 #include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/language.hpp"
+#include "studies/table/rows/summary.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -12,28 +13,76 @@ namespace {
 class sweep_layout {
  public:
   sweep_layout(const comparison& c, layout_parts& to)
-      : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to.in) {}
+      : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to) {}
 
   void add() {
     to_.title = text_of({"table_sweep_title", {sweep_.sweep_key}}, to_.in);
-    to_.charts.push_back(throughput_versus_latency());
+    if (to_.is_brief) {
+      add_brief_table();
+    } else {
+      add_metrics();
+    }
+    found_.add_notes(to_);
+    add_sweep_verdicts(sweep_, found_, to_);
+    const std::size_t verdict_answers = to_.answers.size();
+    add_best_at(0);
+    if (sweep_.sweep_values.size() > 1) add_best_at(sweep_.sweep_values.size() - 1);
+    // Which values pass matters more than which lock is fastest.
+    if (verdict_answers > 0) to_.answers.resize(verdict_answers);
+    found_.add_safety(to_);
+  }
+
+ private:
+  void add_metrics() {
     add_metric("tps", "TPS");
-    add_metric("p99", "p99 wait");
+    add_metric("p99", "p99 latency");
     const auto has_failed_attempts = [](const row& r) {
       return r["success_rate"].value.value_or(1) < 1;
     };
     if (std::ranges::any_of(sweep_.rows, has_failed_attempts))
       add_metric("success_rate", "success rate");
     const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
-    if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "next grant");
-    found_.add_notes(to_);
-    add_sweep_verdicts(sweep_, found_, to_);
-    add_best_at(0);
-    if (sweep_.sweep_values.size() > 1) add_best_at(sweep_.sweep_values.size() - 1);
-    found_.add_safety(to_);
+    if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "recovery");
+    to_.charts.push_back(throughput_versus_latency());
   }
 
- private:
+  // A small sweep has a line for each lock and value. A larger one shows only TPS.
+  void add_brief_table() {
+    constexpr std::size_t most_lines = 12;
+    if (sweep_.rows.size() > most_lines && locks_.size() > 1) {
+      add_brief_tps();
+      return;
+    }
+    row_refs rows;
+    for (const row_refs& lock : locks_) {
+      for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
+        if (const row* r = row_at(lock, i)) rows.push_back(r);
+      }
+    }
+    add_main_metrics(rows, found_, to_);
+  }
+
+  void add_brief_tps() {
+    const std::vector<std::string>& values = sweep_.sweep_values;
+    sheet_table table{"", {{"", translated("lock", to_.in), false}}};
+    const std::string group = text_of({"sweep_tps_by", {sweep_.sweep_key}}, to_.in);
+    for (const std::string& value : values) {
+      const bool is_end = value == values.front() || value == values.back();
+      table.columns.push_back({.group = group, .name = value, .drop_order = is_end ? 0 : 1});
+    }
+    table.columns.push_back({"", translated("safety", to_.in), false});
+    for (const row_refs& lock : locks_) {
+      std::vector<sheet_cell> cells{found_.lock_cell(lock, found_.name(*lock.front()))};
+      for (std::size_t i = 0; i < values.size(); ++i) {
+        cells.push_back(found_.metric_cell(row_at(lock, i), "tps"));
+      }
+      cells.push_back(found_.safety_cell(lock));
+      table.rows.push_back(std::move(cells));
+    }
+    to_.tables.push_back(std::move(table));
+    to_.sources = locks_;
+  }
+
   std::string setting(std::size_t value) const {
     return sweep_.sweep_key + "=" + sweep_.sweep_values[value];
   }
@@ -56,7 +105,7 @@ class sweep_layout {
       const std::string name = found_.name(*lock.front());
       std::vector<sheet_cell> cells{found_.lock_cell(lock, name)};
       std::vector<double> heights;
-      chart.series.push_back({name});
+      chart.series.push_back(found_.series(*lock.front()));
       for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
         cells.push_back(found_.metric_cell(row_at(lock, i), metric));
         const double y = coordinate(row_at(lock, i), metric).value_or(0);
@@ -72,11 +121,11 @@ class sweep_layout {
   }
 
   sheet_chart throughput_versus_latency() const {
-    sheet_chart chart{translated("Throughput versus latency", to_.in),
+    sheet_chart chart{translated("TPS versus latency", to_.in),
                       {"TPS", unit::rate},
-                      {translated("p99 wait", to_.in), unit::time}};
+                      {translated("p99 latency", to_.in), unit::time}};
     for (const row_refs& lock : locks_) {
-      chart.series.push_back({found_.name(*lock.front())});
+      chart.series.push_back(found_.series(*lock.front()));
       for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
         add_throughput_point(row_at(lock, i), row_at(lock, i), "p99", chart.series.back());
       }

@@ -1,6 +1,7 @@
 // The verdict of each value of `--sweep`: a table and a concluding sentence for each lock.
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <span>
 
 #include "harness/base/lists.hpp"
@@ -153,6 +154,7 @@ sheet_table verdict_table(const std::string& lock, const std::string& key, const
 void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts& to) {
   const bool has_limits = std::ranges::any_of(
       c.rows, [](const row& r) { return !r.obligations.only({kind::limit}).all().empty(); });
+  std::multimap<grade, std::string> answers;
   for (const row_refs& lock : rows_by_lock(c.rows)) {
     const std::string name = found.name(*lock.front());
     const judged_values values = values_of(c, lock);
@@ -162,7 +164,10 @@ void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts
     if (clauses.empty()) continue;
     to.conclusion.push_back(sentence_of(
         {"sweep_answer", {name, c.sweep_key, joined(clauses, {}, semicolon(to.in))}}, to.in));
+    const grade worst = joint_verdict(lock).is();
+    if (has_limits || worst < grade::qualified) answers.emplace(worst, to.conclusion.back());
   }
+  for (const auto& [worst, answer] : answers) to.answers.push_back(answer);
 }
 
 }  // namespace lockmark::report

@@ -1,13 +1,14 @@
 // The table of `--preset topologies`: success rate, TPS and samples by lock and cluster mode.
-#include "studies/table/comparison/findings.hpp"
 #include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/language.hpp"
+#include "studies/table/rows/summary.hpp"
 
 namespace lockmark::report {
 
 void add_topologies(const comparison& c, layout_parts& to) {
   const auto t = [&to](std::string_view english) { return translated(english, to.in); };
-  findings found(c.rows, to.in);
+  findings found(c.rows, to);
   sheet_table table{.title = "",
                     .columns = {{"", t("lock"), false},
                                 {"", t("cluster mode"), false},
@@ -15,11 +16,10 @@ void add_topologies(const comparison& c, layout_parts& to) {
                                 {"", t("success rate")},
                                 {"", "TPS"},
                                 {"", t("samples")},
-                                {"", t("p99 wait")},
+                                {"", "p99"},
                                 {"", t("safety"), false}},
                     .key_columns = 3};
-  sheet_chart chart{
-      t("Throughput versus latency"), {"TPS", unit::rate}, {t("p99 wait"), unit::time}};
+  sheet_chart chart{t("TPS versus latency"), {"TPS", unit::rate}, {t("p99 latency"), unit::time}};
   row_refs all;
   for (const row& r : c.rows) {
     const std::string name = name_with_options(r);
@@ -32,12 +32,16 @@ void add_topologies(const comparison& c, layout_parts& to) {
                           found.metric_cell(&r, "samples"),
                           found.metric_cell(&r, "p99"),
                           found.exclusion_cell({&r})});
-    chart.series.push_back({found.name(r)});
+    chart.series.push_back(found.series(r));
     add_throughput_point(&r, &r, "p99", chart.series.back());
     all.push_back(&r);
   }
   to.title = t("Locks by cluster mode");
-  to.tables = {std::move(table)};
+  if (to.is_brief) {
+    add_main_metrics(all, found, to);
+  } else {
+    to.tables = {std::move(table)};
+  }
   found.add_notes(to);
   to.charts = {std::move(chart)};
   found.add_best(all, "tps", {"table_throughput", {}}, to);

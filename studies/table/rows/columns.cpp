@@ -21,7 +21,7 @@ constexpr std::string_view legend =
     "Jain's index over short windows (1 is perfectly fair).";
 
 constexpr std::string_view legend_of_recovery =
-    "Next grant is the time from the fault until another client acquires the lock. In that column, "
+    "Recovery is the time from the fault until another client acquires the lock. In that column, "
     "\"> T\" means that the run ended first.";
 
 constexpr std::string_view legend_of_medians = "Each row shows the median of its runs.";
@@ -108,9 +108,6 @@ class metrics_layout {
 
   void add_figure(const figure& f) {
     const bool is_terminal = made_for_ == medium::terminal;
-    const std::string_view head = in_ == language::chinese                  ? f.column.chinese
-                                  : is_terminal && !f.column.narrow.empty() ? f.column.narrow
-                                                                            : f.column.head;
     const bool has_range =
         is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
     const auto cell = [&f, has_range](const row& r) {
@@ -120,7 +117,7 @@ class metrics_layout {
                         .range = has_range ? range_text(r, f) : ""};
     };
     columns_.push_back({{.group = "",
-                         .name = std::string(head),
+                         .name = metric_heading(f.name, in_),
                          .drop_order = !wide_ && f.column.keep < essential_keep ? f.column.keep : 0,
                          .may_factor = !wide_ && f.q == 0 && f.name != "tps"},
                         cell});
@@ -241,6 +238,11 @@ std::string state_text(const row& r) {
   if (!r.valid) return "INVALID";
   if (std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0) return "some INVALID";
   return r.unexpected_errors ? "errors" : "yes";
+}
+
+std::string metric_heading(std::string_view metric, language in) {
+  const figure& f = known_figure(metric);
+  return std::string(in == language::chinese ? f.column.chinese : f.column.head);
 }
 
 std::string scenario_text(const row& r, language in) {

@@ -8,6 +8,9 @@
 
 namespace lockmark::report {
 
+// REQUIRES: the name of a metric that has a column.
+std::string metric_heading(std::string_view metric, language in);
+
 // With the value of a sweep: "contended, hold=5ms".
 std::string scenario_text(const row& r, language in);
 

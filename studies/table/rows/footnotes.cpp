@@ -12,10 +12,12 @@ namespace {
 // "12.5 %" has the number "12.5" and the suffix " %". Other text is all suffix.
 struct numeric_text {
   explicit numeric_text(const std::string& text)
-      : digits(text.substr(0, text.find_first_not_of("0123456789."))),
+      : digits(text.substr(0, text.find_first_not_of("0123456789.,"))),
         suffix(text.substr(digits.size())) {
-    const char* const end = digits.data() + digits.size();
-    if (std::from_chars(digits.data(), end, value).ptr == end && !digits.empty()) return;
+    std::string plain = digits;
+    std::erase(plain, ',');
+    const char* const end = plain.data() + plain.size();
+    if (std::from_chars(plain.data(), end, value).ptr == end && !digits.empty()) return;
     digits.clear();
     suffix = text;
   }
@@ -26,7 +28,9 @@ struct numeric_text {
 };
 
 bool differ_only_in_numbers(const message& a, const message& b) {
-  if (a.id.empty()) return a == b;
+  // "20–129 of 20–129" would not say which count belongs to which total.
+  const bool has_total = text_of({a.id, {}}).find("{} of {}") != std::string::npos;
+  if (a.id.empty() || has_total) return a == b;
   return a.id == b.id &&
          std::ranges::equal(a.values, b.values, [](const std::string& x, const std::string& y) {
            const numeric_text first(x);

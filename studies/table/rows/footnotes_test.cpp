@@ -18,5 +18,13 @@ TEST(footnotes, that_differ_only_in_numbers_are_printed_once) {
                                        "refused 1", "refused 2"));
 }
 
+TEST(footnotes, read_separators_and_keep_a_count_with_its_total) {
+  footnotes notes(language::english);
+  EXPECT_EQ(notes.mark({message("dropped", {"1,200"}), message("dropped", {"900"})}), " [1]");
+  EXPECT_THAT(notes.all(), ElementsAre(testing::HasSubstr(" 900–1,200 ")));
+  EXPECT_EQ(notes.mark({message("hung_clients", {"2", "2"}), message("hung_clients", {"9", "9"})}),
+            " [2,3]");
+}
+
 }  // namespace
 }  // namespace lockmark::report

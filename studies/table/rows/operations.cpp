@@ -13,7 +13,7 @@ void add_operations(const std::vector<row>& rows, sheet& to) {
                     {{"", head("lock"), false},
                      {"", head("operation"), false},
                      {"", head("samples")},
-                     {"", head("success")},
+                     {"", head("success rate")},
                      {"", "TPS"},
                      {"", "p50"},
                      {"", "p99"}},

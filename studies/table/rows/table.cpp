@@ -9,6 +9,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/table/rows/summary.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -179,6 +180,11 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
     to.method = provenance_lines(provenance_of_rows(*rows), in);
     if (to.made_for == medium::markdown) {
       fill_comment(*rows, to);
+    } else if (to.is_brief && !wide) {
+      layout_parts parts = parts_for(to);
+      findings found(*rows, parts);
+      add_scenarios(*rows, found, parts);
+      fill_screen(*rows, parts, to);
     } else {
       to.sections.push_back(metrics_section(*rows, to.made_for, in, wide));
       add_operations(*rows, to);

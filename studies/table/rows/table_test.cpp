@@ -38,17 +38,18 @@ TEST(table, markdown) {
   ASSERT_EQ(lines.size(), 14U);
   EXPECT_EQ(
       lines[0],
-      "| lock | cluster mode | implementation | scenario | success | TPS | samples | p50 | p99 "
-      "| p99.9 | hand-off | fairness | worst success | commands | server commands | safety | "
+      "| lock | cluster mode | implementation | scenario | success rate | TPS | samples | p50 | "
+      "p99 "
+      "| p99.9 | hand-off p50 | fairness | worst success | commands | server commands | safety | "
       "durability "
       "| violations | valid |");
   EXPECT_EQ(
       lines[2],
-      "| redis/lua | redis | two scripts | contended | 99.98 % | 1234 | 20000 | 1.2 ms | "
+      "| redis/lua | redis | two scripts | contended | 99.98 % | 1,234 | 20,000 | 1.2 ms | "
       "12.3 ms | - | 853 us | 0.88 | 94.0 % | 2.00 | 3.00 | best-effort | each change | 0 | yes |");
   EXPECT_EQ(
       lines[3],
-      "| zookeeper/sequential | redis | two scripts | contended | 99.98 % | >= 1234 | 20000 | "
+      "| zookeeper/sequential | redis | two scripts | contended | 99.98 % | >= 1,234 | 20,000 | "
       "<= 1.2 ms | > 1.0 s | - | - | - | 94.0 % | 2.00 | 3.00 | best-effort | each change | 0 | "
       "yes [1] "
       "|");
@@ -73,7 +74,7 @@ TEST(table, markdown_escapes_bars) {
 TEST(table, in_chinese) {
   const auto lines = lines_of(table_markdown(all_kinds(), language::chinese));
   EXPECT_THAT(lines[0], HasSubstr("| 锁 | 集群模式 | 实现方式 | 场景 | 获取成功率 | TPS |"));
-  EXPECT_THAT(lines[2], HasSubstr("| redis/lua | redis | two scripts | 竞争 | 99.98 % | 1234 |"));
+  EXPECT_THAT(lines[2], HasSubstr("| redis/lua | redis | two scripts | 竞争 | 99.98 % | 1,234 |"));
   EXPECT_THAT(lines[4], HasSubstr("无效 [2]"));
   EXPECT_EQ(lines[9], "[1] 一个负载线程用了其核心的 97 %（上限 80 %）");
   EXPECT_THAT(table_terminal(all_kinds(), 200, language::chinese), HasSubstr("获取成功率"));
@@ -89,7 +90,7 @@ TEST(table, overview) {
       sheet_markdown({.sections = {tps_by_topology({measured_row(), other}, language::english)}}));
   EXPECT_EQ(lines[0], "**TPS by lock and cluster mode: contended**");
   EXPECT_EQ(lines[2], "| lock | redis | redis-cluster |");
-  EXPECT_EQ(lines[4], "| redis/lua | 1234 | - |");
+  EXPECT_EQ(lines[4], "| redis/lua | 1,234 | - |");
   EXPECT_EQ(lines[5], "| redis/lua [release=del] | - | 200 |");
 }
 
@@ -200,7 +201,7 @@ TEST(table, json_values) {
 // How long a dead holder keeps the others waiting; without a row that tells there is no column. The
 // shortest time is the best, and a lock that was not granted again comes last.
 TEST(table, recovery) {
-  EXPECT_THAT(table_markdown(all_kinds()), Not(HasSubstr("ext grant")));
+  EXPECT_THAT(table_markdown(all_kinds()), Not(HasSubstr("ecovery")));
   row leased = measured_row(), never = bound_row(), soon = measured_row();
   leased["recovery"] = {1'500'000'000};
   never["recovery"] = {9'500'000'000, true};
@@ -213,9 +214,9 @@ TEST(table, recovery) {
   EXPECT_EQ(rows[2].lock, "zookeeper/sequential");
   const auto text = table_markdown(rows);
   EXPECT_THAT(text,
-              AllOf(HasSubstr("| server commands | next grant |"), HasSubstr("| 1.5 s |"),
-                    HasSubstr("| > 9.5 s |"), HasSubstr("Next grant is the time from the fault")));
-  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("下次获取是"));
+              AllOf(HasSubstr("| server commands | recovery |"), HasSubstr("| 1.5 s |"),
+                    HasSubstr("| > 9.5 s |"), HasSubstr("Recovery is the time from the fault")));
+  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("恢复时间是"));
   EXPECT_EQ(json::parse(table_json(rows))[2]["recovery_ns"], "> 9500000000");
 }
 
@@ -228,17 +229,17 @@ TEST(table, all_columns_of_a_narrow_terminal) {
   expect_lines_fit(table_terminal(all_kinds(), 80, language::chinese, {}, true), 80);
 }
 
-// At 200 columns nothing is left out; columns line up.
+// At 240 columns nothing is left out; columns line up.
 TEST(table, wide_terminal) {
-  const std::string text = table_terminal(all_kinds(), 200);
+  const std::string text = table_terminal(all_kinds(), 240);
   const auto lines = lines_of(text);
   EXPECT_EQ(lines[0], "contended");
   EXPECT_THAT(text, Not(HasSubstr("Use --wide")));
-  for (const char* cell : {"two scripts", "12.3 ms", ">= 1234", "<= 1.2 ms", "INVALID [2]"}) {
+  for (const char* cell : {"two scripts", "12.3 ms", ">= 1,234", "<= 1.2 ms", "INVALID [2]"}) {
     EXPECT_THAT(text, HasSubstr(cell));
   }
   const auto end_of_tps = lines[1].find("TPS") + 3;
-  EXPECT_EQ(lines[2].substr(end_of_tps - 4, 4), "1234");
+  EXPECT_EQ(lines[2].substr(end_of_tps - 5, 5), "1,234");
   EXPECT_EQ(lines[5].substr(end_of_tps - 2, 2), " -");
 }
 
@@ -247,8 +248,8 @@ TEST(table, narrow_terminal) {
   for (const std::size_t width : {80U, 100U, 120U, 160U}) {
     const std::string text = table_terminal(all_kinds(), width);
     for (const std::string& line : lines_of(text)) EXPECT_LE(line.size(), width) << line;
-    for (const char* kept :
-         {"lock", "TPS", "p99", "fair", "safety", "viol.", "valid", "INVALID", "incomplete"}) {
+    for (const char* kept : {"lock", "TPS", "p99", "fairness", "safety", "violations", "valid",
+                             "INVALID", "incomplete"}) {
       EXPECT_THAT(text.substr(0, text.find("Percentiles are")), HasSubstr(kept)) << width;
     }
     EXPECT_THAT(text, HasSubstr("Use --wide to see the columns that did not fit: implementation"))
@@ -264,16 +265,16 @@ TEST(table, narrow_terminal_keeps_what_differs) {
   other["tps"] = {1111};
   other.safety_class = "none";
   const std::string text = table_terminal({measured_row(), other}, 80);
-  EXPECT_THAT(lines_of(text)[1], AllOf(HasSubstr("  fair  "), HasSubstr("  safety  "),
+  EXPECT_THAT(lines_of(text)[1], AllOf(HasSubstr("  fairness  "), HasSubstr("  safety  "),
                                        Not(HasSubstr("implementation"))));
   EXPECT_THAT(
       text,
       HasSubstr("Columns with the same value in every row: cluster mode = redis, implementation"));
   EXPECT_THAT(lines_of(table_terminal({measured_row(), other}, 73))[1],
-              AllOf(HasSubstr("  safety  "), Not(HasSubstr("viol."))));
+              AllOf(HasSubstr("  safety  "), Not(HasSubstr("violations"))));
   row broken = other;
   broken["violations"] = {7};
-  EXPECT_THAT(lines_of(table_terminal({broken, broken}, 80))[1], HasSubstr("viol."));
+  EXPECT_THAT(lines_of(table_terminal({broken, broken}, 80))[1], HasSubstr("violations"));
 }
 
 // What a fault showed of a lock stands in the place of its class, in the rows of every scenario.
@@ -381,9 +382,9 @@ TEST(ranking, on_a_narrow_terminal_stands_for_the_intervals) {
   rows[0]["fairness"] = {0.97};
   rows[0].lock = "mysql/optimistic_version";
   const std::string wide = table_terminal(rows, 200), narrow = table_terminal(rows, 80);
-  EXPECT_THAT(wide, AllOf(HasSubstr("19000 (18000–19100)"), HasSubstr("show the range")));
-  EXPECT_THAT(narrow, AllOf(HasSubstr("  19000  "), HasSubstr(" fair "), Not(HasSubstr("18000")),
-                            Not(HasSubstr("show the range"))));
+  EXPECT_THAT(wide, AllOf(HasSubstr("19,000 (18,000–19,100)"), HasSubstr("show the range")));
+  EXPECT_THAT(narrow, AllOf(HasSubstr("  19,000  "), HasSubstr(" fairness "),
+                            Not(HasSubstr("18,000")), Not(HasSubstr("show the range"))));
 }
 
 // At a given rate all grant the same, and the waits tell who is faster.

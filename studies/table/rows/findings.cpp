@@ -1,4 +1,4 @@
-#include "studies/table/comparison/findings.hpp"
+#include "studies/table/rows/findings.hpp"
 
 #include <fmt/format.h>
 
@@ -47,7 +47,33 @@ std::string value_with_unit(const row& r, const figure& f) {
   return r.cell(f.name) + (f.in == unit::rate ? " TPS" : "");
 }
 
+// A row is level with the best one if its median is within the range of that row's runs.
+row_refs level_with(const row* best, row_refs rows, const figure& f) {
+  const interval range = best->interval_of(f).value_or(interval{});
+  std::erase_if(rows, [&](const row* r) {
+    const double value = coordinate(r, f.name).value_or(0);
+    return r == best || value < range.low || value > range.high;
+  });
+  return rows;
+}
+
 }  // namespace
+
+layout_parts parts_for(const sheet& s) {
+  const auto is_running = [](const auto& o) { return o.why.id == "verdict_unfinished"; };
+  return {.in = s.in,
+          .is_brief = s.is_brief,
+          .is_page = s.made_for == medium::html,
+          .is_running = std::ranges::any_of(s.verdict.findings(), is_running),
+          .names_winners =
+              !s.verdict.obligations().has(verdicts::kind::completed, verdicts::state::unknown)};
+}
+
+verdicts::verdict joint_verdict(const row_refs& rows) {
+  verdicts::ledger all;
+  for (const row* r : rows) all.add(r->obligations);
+  return verdicts::conclude(std::move(all));
+}
 
 std::string sentence_of(const message& m, language in) {
   return text_of(m, in) + (in == language::chinese ? "。" : ".");
@@ -73,12 +99,15 @@ bool lacks_runs(const row& r) {
   return !r.is_unmeasured() && std::ranges::count(r.reasons, "table_unmeasured", &message::id) > 0;
 }
 
-findings::findings(const std::vector<row>& rows, language in)
+findings::findings(const std::vector<row>& rows, const layout_parts& form)
     : rows_(rows),
-      in_(in),
+      in_(form.in),
+      is_brief_(form.is_brief),
+      is_page_(form.is_page),
+      is_running_(form.is_running),
       several_topologies_(report::has_several_topologies(rows)),
-      numbered_(in),
-      bound_causes_(in) {
+      numbered_(form.in),
+      bound_causes_(form.in) {
   for (const row& r : rows) {
     if (r.failed()) failed_.insert(name(r));
     if (was_tested(&r)) tested_.insert(name(r));
@@ -87,6 +116,12 @@ findings::findings(const std::vector<row>& rows, language in)
 
 std::string findings::name(const row& r) const {
   return name_with_options(r) + (several_topologies_ ? fmt::format(" ({})", r.topology) : "");
+}
+
+chart_series findings::series(const row& r) const {
+  const auto backend = [](const row& of) { return of.lock.substr(0, of.lock.find('/')); };
+  // With only one backend, colors tell the locks apart instead.
+  return {.name = name(r), .family = distinct(rows_, backend).size() > 1 ? backend(r) : ""};
 }
 
 std::string findings::names(const row_refs& rows) const {
@@ -115,17 +150,50 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
       if (can_limit(m.id, f) || m.id == "peak_below_one_client") bound_causes_.mark({m});
     }
   }
-  return {r->cell(metric), r->valid ? tone::plain : tone::doubtful};
+  sheet_cell cell{r->cell(metric), r->valid ? tone::plain : tone::doubtful};
+  if (is_brief_ && cell.text.find("= ") == 1) cell.text.erase(2, 1);
+  if (is_page_ && value.value && f.in != unit::count) {
+    const interval runs = r->interval_of(f).value_or(interval{});
+    cell.bar = {*value.value, runs.low, runs.high};
+    if (cell_text(f, {runs.low}) != cell_text(f, {runs.high})) cell.range = range_text(*r, f);
+  }
+  return cell;
 }
 
 sheet_cell findings::exclusion_cell(const row_refs& rows) const {
   if (std::ranges::all_of(rows, &row::is_unmeasured)) {
     return {translated("not measured", in_), tone::doubtful};
   }
-  verdicts::ledger all;
-  for (const row* r : rows) all.add(r->obligations);
-  return {translated(name_of(verdicts::lock_state_of(all)), in_),
-          tone_of_lock(verdicts::conclude(all))};
+  const verdicts::verdict v = joint_verdict(rows);
+  const verdicts::lock_state lock = lock_state_of(v.obligations());
+  if (is_running_ && lock == verdicts::lock_state::not_tested) return {translated("pending", in_)};
+  return {translated(name_of(lock), in_), tone_of_lock(v)};
+}
+
+sheet_cell findings::safety_cell(const row_refs& rows) const {
+  sheet_cell cell = exclusion_cell(rows);
+  if (std::ranges::all_of(rows, &row::is_unmeasured)) return cell;
+  const std::string its_class = translated(rows.front()->shown_safety(), in_);
+  if (!is_brief_) {
+    cell.text += ", " + its_class;
+    const auto unfinished =
+        std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
+    if (unfinished != rows.end() && !(*unfinished)->is_unmeasured()) {
+      cell.text += ", " + translated(state_text(**unfinished), in_);
+    }
+    return cell;
+  }
+  if (std::ranges::any_of(rows, &row::failed)) return cell;
+  row_refs flawed = rows;
+  std::erase_if(flawed, [](const row* r) { return state_text(*r) == "yes"; });
+  if (!flawed.empty()) {
+    const row* const worst =
+        std::ranges::min(flawed, {}, [](const row* r) { return r->verdict().is(); });
+    return {translated(state_text(*worst), in_),
+            std::max(tone::doubtful, tone_of(worst->verdict()))};
+  }
+  const bool held = lock_state_of(joint_verdict(rows).obligations()) == verdicts::lock_state::held;
+  return held ? sheet_cell{its_class} : cell;
 }
 
 sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
@@ -139,10 +207,34 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   }
   const std::string& library = rows.front()->reimplements;
   if (!library.empty()) libraries_.push_back(library);
-  return {name + (library.empty() ? "" : "*") + numbered_.mark(messages)};
+  return {name + (library.empty() ? "" : "*") + (is_brief_ ? "" : numbered_.mark(messages))};
+}
+
+void findings::add_brief_notes(layout_parts& to) const {
+  if (!libraries_.empty()) to.notes.push_back(sentence_of({"short_reimplemented", {}}, in_));
+  // The verdict and the safety column cover the other reasons.
+  const auto add = [&](const char* note, std::initializer_list<std::string_view> reasons) {
+    const row_refs rows = rows_where(rows_, [reasons](const row* r) {
+      return std::ranges::any_of(r->reasons, [reasons](const message& m) {
+        return std::ranges::count(reasons, m.id) > 0;
+      });
+    });
+    if (rows.empty()) return;
+    const auto locks = distinct(rows, [this](const row* r) { return name(*r); });
+    const message several{"closing_more", {locks.front(), std::to_string(locks.size() - 1)}};
+    to.notes.push_back(
+        sentence_of({note, {locks.size() > 2 ? text_of(several, in_) : names(rows)}}, in_));
+  };
+  add("short_starved", {"never_granted", "few_took_most"});
+  add("short_partly_checked", {"checked_keys", "checked_until"});
+  add("short_few_samples", {"table_few_samples"});
 }
 
 void findings::add_notes(layout_parts& to) const {
+  if (is_brief_) {
+    add_brief_notes(to);
+    return;
+  }
   if (!libraries_.empty()) {
     const std::string list =
         joined(distinct(libraries_), {}, in_ == language::chinese ? "、" : ", ");
@@ -162,13 +254,7 @@ void findings::add_notes(layout_parts& to) const {
 
 std::string findings::best_text(const row_refs& sorted, const figure& f) const {
   const row& best = *sorted.front();
-  // A row is level with the best one if its median is within the range of that row's runs.
-  const interval range = best.interval_of(f).value_or(interval{});
-  row_refs level(sorted.begin() + 1, sorted.end());
-  std::erase_if(level, [&](const row* r) {
-    const double value = coordinate(r, f.name).value_or(0);
-    return value < range.low || value > range.high;
-  });
+  const row_refs level = level_with(&best, sorted, f);
   const std::string value = value_with_unit(best, f);
   std::string text = level.empty()
                          ? text_of({"table_best", {name(best), value}}, in_)
@@ -180,17 +266,49 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
   return bounds.empty() ? text : text_of({"table_may_be_faster", {text, names(bounds)}}, in_);
 }
 
-void findings::add_best(const row_refs& rows, std::string_view metric, const message& subject,
-                        layout_parts& to) const {
-  const figure& f = known_figure(metric);
+row_refs findings::contenders(const row_refs& rows, const figure& f) const {
   const double sign = f.is == better::more ? -1 : 1;
   row_refs sorted = rows;
   std::erase_if(sorted, [&](const row* r) {
-    return !coordinate(r, metric) || (*r)[metric].censored || has_failed(*r);
+    return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r);
   });
-  if (sorted.empty() || rows.size() < 2 || !to.names_winners) return;
   std::ranges::stable_sort(sorted, {},
-                           [&](const row* r) { return sign * coordinate(r, metric).value_or(0); });
+                           [&](const row* r) { return sign * coordinate(r, f.name).value_or(0); });
+  return sorted;
+}
+
+void findings::add_winner(const row_refs& rows, std::string_view metric, const message& subject,
+                          layout_parts& to) const {
+  const figure& f = known_figure(metric);
+  const row_refs sorted = contenders(rows, f);
+  const bool has_rivals = distinct(sorted, [this](const row* r) { return name(*r); }).size() > 1;
+  if (!has_rivals || !to.names_winners) return;
+  const auto label = [this](const row* r) {
+    const std::string caveat(missing_guarantee(*r));
+    return caveat.empty() ? name(*r) : text_of({caveat + "_label", {name(*r)}}, in_);
+  };
+  const auto guaranteed =
+      std::ranges::find_if(sorted, [this](const row* r) { return missing_guarantee(*r).empty(); });
+  const row* const best = guaranteed == sorted.end() ? sorted.front() : *guaranteed;
+  const row_refs level = level_with(best, sorted, f);
+  std::string text = label(best);
+  if (level.size() == 1) text = text_of({"short_level", {text, name(*level.front())}}, in_);
+  if (level.size() > 1)
+    text = text_of({"short_level_many", {text, std::to_string(level.size())}}, in_);
+  if (best != sorted.front() && std::ranges::count(level, sorted.front()) == 0) {
+    const bool is_second = sorted[1] == best || std::ranges::count(level, sorted[1]) > 0;
+    text = text_of({is_second ? "short_then" : "short_with_class", {label(sorted.front()), text}},
+                   in_);
+  }
+  to.answers.push_back(sentence_of({"closing_in", {text_of(subject, in_), text}}, in_));
+}
+
+void findings::add_best(const row_refs& rows, std::string_view metric, const message& subject,
+                        layout_parts& to) const {
+  add_winner(rows, metric, subject, to);
+  const figure& f = known_figure(metric);
+  const row_refs sorted = contenders(rows, f);
+  if (sorted.empty() || rows.size() < 2 || !to.names_winners) return;
   const auto caveat = [this](const row* r) {
     return text_of({std::string(missing_guarantee(*r)), {}}, in_);
   };

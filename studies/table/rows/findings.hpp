@@ -17,15 +17,25 @@ using row_refs = std::vector<const row*>;
 
 struct layout_parts {
   language in = language::english;
+  bool is_brief = false;
+  bool is_page = false;
+  bool is_running = false;
   bool names_winners = true;        // false until every run has been made
   std::set<std::string> classes{};  // the safety classes that have a winner
   std::string title{};
   std::vector<sheet_table> tables{};
+  std::vector<row_refs> sources{};  // for each row of the first table, if `is_brief`
   std::vector<std::string> notes{};
   std::vector<sheet_table> verdict_tables{};  // follow the notes, and are also shown with --wide
   std::vector<sheet_chart> charts{};
   std::vector<std::string> conclusion{};  // sentences
+  std::vector<std::string> answers{};     // the short form of the conclusion
 };
+
+// Empty parts for the language, the medium and the verdict of the sheet.
+layout_parts parts_for(const sheet& s);
+
+verdicts::verdict joint_verdict(const row_refs& rows);
 
 // Adds a full stop.
 std::string sentence_of(const message& m, language in);
@@ -40,12 +50,14 @@ bool lacks_runs(const row& r);
 
 class findings {
  public:
-  findings(const std::vector<row>& rows, language in);
+  findings(const std::vector<row>& rows, const layout_parts& form);
 
   // Whether some lock has rows on several topologies.
   bool has_several_topologies() const { return several_topologies_; }
   // The name in sentences and legends, with the topology if that is needed to tell rows apart.
   std::string name(const row& r) const;
+  // An empty series with that name, in the color of the backend.
+  chart_series series(const row& r) const;
   // Whether the lock of this row had a violation or was stuck in any scenario.
   bool has_failed(const row& r) const;
 
@@ -53,13 +65,18 @@ class findings {
   sheet_cell lock_cell(const row_refs& rows, const std::string& name);
   sheet_cell metric_cell(const row* r, std::string_view metric);
   sheet_cell exclusion_cell(const row_refs& rows) const;
+  // "held, session". The brief form has only the class, or else what is wrong.
+  sheet_cell safety_cell(const row_refs& rows) const;
 
   void add_notes(layout_parts& to) const;
 
   // Names the best row by the metric in each safety class, and then the locks without a class that
-  // beat them all. `subject` is like "Highest throughput".
+  // beat them all. `subject` is like "Highest TPS". Also calls add_winner().
   void add_best(const row_refs& rows, std::string_view metric, const message& subject,
                 layout_parts& to) const;
+  // Adds an answer with the best row that has a safety guarantee, and a better one that has none.
+  void add_winner(const row_refs& rows, std::string_view metric, const message& subject,
+                  layout_parts& to) const;
   // Says what breaks each class that add_best() has named.
   void add_class_limits(layout_parts& to) const;
   void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
@@ -73,10 +90,16 @@ class findings {
   // The id of the message that says why the lock has no safety guarantee; empty if it has one.
   std::string_view missing_guarantee(const row& r) const;
   void add_unguaranteed(layout_parts& to) const;
+  // The rows that can win, the best first.
+  row_refs contenders(const row_refs& rows, const figure& f) const;
+  void add_brief_notes(layout_parts& to) const;
   std::string best_text(const row_refs& sorted, const figure& f) const;
 
   const std::vector<row>& rows_;
   language in_;
+  bool is_brief_;
+  bool is_page_;
+  bool is_running_;
   bool several_topologies_ = false;
   std::set<std::string> failed_;  // names
   std::set<std::string> tested_;

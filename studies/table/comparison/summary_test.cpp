@@ -1,0 +1,145 @@
+// The short forms of a comparison: one screen, and the top of a page.
+#include <algorithm>
+
+#include "harness/report/testing/sample_rows.hpp"
+#include "studies/table/comparison/comparison.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using testing::AllOf;
+using testing::ContainsRegex;
+using testing::EndsWith;
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr std::array every_layout{layout::overview, layout::topologies, layout::sweep,
+                                  layout::by_scenario};
+
+comparison ten_locks(layout shape = layout::overview) {
+  comparison c{.shape = shape, .sweep_key = "hold", .sweep_values = {"1ms", "2ms", "4ms"}};
+  double slowness = 0;
+  for (const char* lock : {"redis/setnx", "redis/set_nx_px", "redis/lua", "redis/redisson",
+                           "redis/redlock", "postgres/advisory", "mysql/for_update",
+                           "zookeeper/sequential", "mysql/optimistic_version", "etcd/mutex"}) {
+    ++slowness;
+    for (const char* scenario : {peak_scenario, latency_scenario, hot_key_scenario}) {
+      row r = measured_row();
+      r.lock = lock;
+      r.scenario = scenario;
+      if (shape == layout::sweep) r.sweep = "hold=" + c.sweep_values[c.rows.size() % 3];
+      if (r.lock == "redis/setnx") r.safety_class = "none";
+      if (r.lock == "redis/redisson") r.reimplements = "Redisson";
+      r["tps"] = {200'000 / slowness};
+      r["p50"] = {62'700 * slowness};
+      r["p99"] = {786e6 / slowness};
+      c.rows.push_back(merged({r, r}));
+    }
+  }
+  return c;
+}
+
+std::string one_screen(const output& result) {
+  std::string text = render(result, "text", {80, {}, true});
+  expect_lines_fit(text, 80);
+  EXPECT_LE(std::ranges::count(text, '\n'), 21) << text;
+  return text;
+}
+
+std::string one_screen(const comparison& c, language in = language::english) {
+  return one_screen(output_of(c, in, false));
+}
+
+TEST(brief_table, shows_ten_locks_and_ends_with_the_answer) {
+  EXPECT_THAT(
+      one_screen(ten_locks()),
+      AllOf(ContainsRegex("\nlock +peak TPS +p50 +p99 +fairness +safety\nredis/setnx +200,000 "),
+            HasSubstr("Lowest success rate: 99.98 %"),
+            HasSubstr("on many keys: redis/setnx (no guarantee), then redis/set_nx_px.\n"),
+            EndsWith("Lowest p99 on a hot key: etcd/mutex.\nPASS: all 10 locks held.\n")));
+}
+
+TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
+  comparison c = ten_locks();
+  for (row& r : c.rows) {
+    r.bound = true;
+    r.reasons = {message("steal", {"9", "2"})};
+    r.obligations.refute(verdicts::kind::full_speed, {"verdict_bound", {}});
+  }
+  EXPECT_THAT(
+      one_screen(c),
+      AllOf(ContainsRegex(">=200,000 +<=62.7 us +<=786 ms +0.88 +none\n"),
+            HasSubstr("PASS with reservations: all 10 locks held.\nThis machine was busy")));
+}
+
+TEST(brief_table, keeps_the_row_of_a_violation_in_every_layout) {
+  for (const layout shape : every_layout) {
+    comparison c = ten_locks(shape);
+    EXPECT_THAT(one_screen(c, language::chinese), HasSubstr("通过：10 个锁全部保持互斥"));
+    c.rows.back()["violations"] = {2};
+    c.rows.back().obligations.refute(verdicts::kind::exclusion, "2 violations");
+    EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\netcd/mutex [^\n]* NOT HELD\n"),
+                                     EndsWith(": 2 violations\n"), Not(HasSubstr("locks held"))));
+  }
+}
+
+TEST(brief_table, names_no_winner_if_it_is_unfinished) {
+  comparison c = ten_locks();
+  c.rows[2] = killed_row();
+  EXPECT_THAT(one_screen(c), AllOf(HasSubstr(" incomplete\n"), HasSubstr("\nUNDECIDED: "),
+                                   Not(HasSubstr("Highest"))));
+  for (const layout shape : every_layout) {
+    EXPECT_THAT(one_screen(comparison{.shape = shape, .sweep_values = {"1"}}),
+                HasSubstr("UNDECIDED"));
+  }
+}
+
+TEST(brief_table, shows_the_unmet_limit_of_a_sweep) {
+  comparison c = ten_locks(layout::sweep);
+  c.rows.resize(6);
+  for (row& r : c.rows) {
+    const auto is = &r == &c.rows.back() ? verdicts::state::refuted : verdicts::state::proven;
+    r.obligations.record({verdicts::kind::limit, "--require p99<1s", is, 1, "p99 was measured"});
+  }
+  EXPECT_THAT(one_screen(c), AllOf(HasSubstr("4ms does not (FAILED)"), HasSubstr("\nFAILED: "),
+                                   Not(HasSubstr("at hold=1ms"))));
+}
+
+TEST(brief_table, has_all_columns_with_wide) {
+  EXPECT_THAT(render(output_of(ten_locks(), language::english, true), "text", {80, {}, true}),
+              AllOf(HasSubstr("hand-off p50"), EndsWith("PASS: all 10 locks held.\n")));
+}
+
+TEST(brief_table, of_runs_counts_the_findings_that_it_omits) {
+  EXPECT_THAT(one_screen(output_of_runs(all_kinds(), language::english, false)),
+              AllOf(HasSubstr("\nNOT HELD: mysql/for_update"), HasSubstr("debug build"),
+                    HasSubstr("Other findings: 1."), HasSubstr("load generator")));
+}
+
+TEST(brief_table, of_two_tables_starts_with_the_worst_change) {
+  comparison slower = ten_locks();
+  row r = slower.rows.back();
+  r["tps"] = {200};
+  slower.rows.back() = merged({r, r});
+  EXPECT_THAT(one_screen(side_by_side(ten_locks(), "old", slower, "new", language::english)),
+              AllOf(ContainsRegex("change\netcd/mutex, contended +TPS +20,000 +200 +100x worse\n"),
+                    HasSubstr("\nREGRESSION: etcd/mutex")));
+}
+
+TEST(table_page, has_the_verdict_then_bars_then_charts_then_prose) {
+  for (const layout shape : every_layout) {
+    const std::string page = render(output_of(ten_locks(shape), language::english, false), "html");
+    std::size_t previous = 0;
+    for (const char* part :
+         {"all 10 locks held", "<div class=cell-bar>", "<svg role=img", "by safety class"}) {
+      const std::size_t at = page.find(part);
+      ASSERT_NE(at, std::string::npos) << part;
+      EXPECT_LT(previous, at) << part;
+      previous = at;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace lockmark::report

@@ -1,0 +1,101 @@
+#include "studies/table/rows/short_verdict.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "harness/base/strings.hpp"
+#include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
+#include "studies/table/rows/findings.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t most_short_findings = 2;
+constexpr std::size_t widest_short_finding = 190;
+
+bool is_about_bound(const verdicts::obligation& o) {
+  return o.of == verdicts::kind::full_speed ||
+         (o.of == verdicts::kind::advisory && o.why.id == "peak_below_one_client");
+}
+
+auto finding_type(const verdicts::obligation& o) {
+  return std::tuple(o.of, o.is, o.of == verdicts::kind::advisory ? o.why.id : "");
+}
+
+std::string finding_text(const verdicts::obligation& o, const sheet& to) {
+  std::string text = headline_of(verdicts::sentence_of(o, to.in));
+  if (!to.is_brief || display_width(text) <= widest_short_finding) return text;
+  return std::string(leading_columns(text, widest_short_finding)) + "...";
+}
+
+// One line for each type of finding, the worst first.
+std::vector<std::string> finding_lines(const sheet& to) {
+  std::vector<verdicts::obligation> left = to.verdict.findings();
+  std::erase_if(left, is_about_bound);
+  std::vector<std::string> lines;
+  while (!left.empty() && lines.size() < most_short_findings) {
+    const std::string text = finding_text(left.front(), to);
+    const auto type = finding_type(left.front());
+    const std::size_t alike =
+        std::erase_if(left, [&type](const auto& o) { return finding_type(o) == type; });
+    lines.push_back(
+        alike == 1 ? text : text_of({"verdict_more", {text, with_separators(alike - 1)}}, to.in));
+  }
+  if (!left.empty()) {
+    lines.push_back(sentence_of({"short_findings", {with_separators(left.size())}}, to.in));
+  }
+  return lines;
+}
+
+std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
+  const auto was_disturbed = [](const row& r) {
+    return std::ranges::any_of(r.reasons, is_host_noise, &message::id);
+  };
+  const auto was_limited = [](const row& r) {
+    return std::ranges::any_of(r.reasons, is_generator_limit, &message::id);
+  };
+  const char* id = "short_low_peak";
+  if (std::ranges::any_of(rows, was_limited)) id = "short_generator";
+  if (std::ranges::any_of(rows, was_disturbed)) id = "short_busy";
+  const std::string text = sentence_of({id, {}}, to.in);
+  return to.is_brief ? sentence_of({"short_see_verbose", {text}}, to.in) : text;
+}
+
+void add_short_headline(const std::string& reason, sheet& to) {
+  const std::string word = to.verdict.word(to.in);
+  const std::string start = text_of({"closing_in", {word, ""}}, to.in);
+  const std::string whole = reason.find(start) == std::string::npos ? start + reason : reason;
+  if (to.is_brief || to.verdict.exit_status() == 0) {
+    to.conclusion.add({whole, text_role::headline, tone_of(to.verdict)});
+  } else {
+    to.conclusion.add({word, text_role::headline});
+    to.conclusion.add({reason});
+  }
+  to.has_headline = true;
+}
+
+}  // namespace
+
+void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
+                       const std::vector<std::string>& answers, sheet& to) {
+  std::vector<std::string> caveats = finding_lines(to);
+  std::string reason = sentence_of(if_passed, to.in);
+  if (to.verdict.exit_status() != 0) {
+    reason = caveats.at(0);
+    caveats.erase(caveats.begin());
+  }
+  if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {
+    caveats.push_back(bounds_caveat(rows, to));
+  }
+  if (to.is_brief) to.conclusion.add_all(answers, text_role::line);
+  add_short_headline(reason, to);
+  if (!to.is_brief) to.conclusion.add_all(answers, text_role::line);
+  to.conclusion.add_all(caveats, text_role::line);
+  if (!to.is_brief) return;
+  // The findings cover the unmet limits. add_verdict() would list every limit of every row.
+  to.verdict = verdicts::conclude(
+      to.verdict.obligations().where([](const auto& o) { return o.of != verdicts::kind::limit; }));
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,213 @@
+#include "studies/table/rows/summary.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <numeric>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "studies/table/rows/columns.hpp"
+#include "studies/table/rows/language.hpp"
+#include "studies/table/rows/short_verdict.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t screen_lines = 21;
+constexpr std::size_t fewest_screen_rows = 10;
+constexpr std::size_t most_answers = 4;
+
+struct main_metric {
+  std::string_view name;
+  int drop_order = 0;
+};
+
+constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 3},
+                                  main_metric{"p50", 2},      main_metric{"p99", 4},
+                                  main_metric{"fairness", 1}, main_metric{"recovery"}};
+
+bool has_metric(const row_refs& rows, std::string_view name) {
+  return std::ranges::any_of(rows, [name](const row* r) { return (*r)[name].value.has_value(); });
+}
+
+void add_fastest(const findings& found, const row_refs& rows, bool names_scenario,
+                 layout_parts& to) {
+  const auto subject = [&](const std::string& id) {
+    return names_scenario ? message{id + "_in", {scenario_text(*rows.front(), to.in)}}
+                          : message{id, {}};
+  };
+  if (has_metric(rows, "recovery")) {
+    found.add_winner(rows, "recovery", subject("table_recovery"), to);
+  } else if (std::ranges::any_of(rows, &row::at_rate)) {
+    found.add_best(rows, "p99", subject("table_wait"), to);
+  } else {
+    found.add_best(rows, "tps", subject("table_throughput"), to);
+    if (!names_scenario) found.add_winner(rows, "p99", subject("table_wait"), to);
+  }
+}
+
+message held_count(const std::vector<row>& rows) {
+  const std::vector<row_refs> locks = rows_by_lock(rows);
+  const auto held = std::ranges::count_if(locks, [](const row_refs& lock) {
+    return lock_state_of(joint_verdict(lock).obligations()) == verdicts::lock_state::held;
+  });
+  const std::string all = with_separators(locks.size());
+  if (held == 0) return {"short_none_held", {}};
+  if (held < std::ssize(locks)) return {"short_some_held", {std::to_string(held), all}};
+  if (held == 1) return {"short_one_held", {}};
+  return held == 2 ? message{"short_both_held", {}} : message{"short_all_held", {all}};
+}
+
+bool fits_unsplit(const sheet_table& table, std::size_t width) {
+  constexpr std::size_t unlimited = 10'000;
+  sheet alone;
+  alone.add_section().add_table(table);
+  const std::string text = sheet_terminal(alone, unlimited);
+  return std::ranges::all_of(
+      split(text, '\n'), [width](std::string_view line) { return display_width(line) <= width; });
+}
+
+void drop_columns_to_fit(sheet_table& table, std::size_t width) {
+  while (!fits_unsplit(table, width)) {
+    const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
+      return std::pair(c.drop_order == 0, c.drop_order);
+    });
+    if (next->drop_order == 0) break;
+    for (auto& cells : table.rows) cells.erase(cells.begin() + (next - table.columns.begin()));
+    table.columns.erase(next);
+  }
+  table.columns.front().is_prose = true;
+}
+
+// Keeps the rows that did not pass, and then the first rows of each scenario and cluster mode.
+void keep_rows(sheet_table& table, const std::vector<row_refs>& sources, std::size_t count) {
+  std::map<std::pair<std::string, std::string>, std::size_t> seen;
+  std::vector<std::pair<verdicts::grade, std::size_t>> priorities;
+  priorities.reserve(sources.size());
+  for (const row_refs& rows : sources) {
+    priorities.emplace_back(std::min(joint_verdict(rows).is(), verdicts::grade::qualified),
+                            seen[{rows.front()->scenario, rows.front()->topology}]++);
+  }
+  std::vector<std::size_t> kept(sources.size());
+  std::iota(kept.begin(), kept.end(), 0);
+  std::ranges::stable_sort(kept, {}, [&priorities](std::size_t i) { return priorities[i]; });
+  kept.resize(count);
+  std::ranges::sort(kept);
+  const auto all = std::exchange(table.rows, {});
+  for (const std::size_t i : kept) table.rows.push_back(all.at(i));
+}
+
+// Stands in for the column of success rates.
+void add_lowest_success(const std::vector<row>& rows, language in, sheet_section& to) {
+  const auto success = [](const row& r) { return r["success_rate"].value.value_or(1); };
+  const row& worst = *std::ranges::min_element(rows, {}, success);
+  if (success(worst) >= 1) return;
+  const std::string name =
+      name_with_options(worst) + (worst.sweep.empty() ? "" : ", ") + worst.sweep;
+  to.add({sentence_of({"short_success", {worst.cell("success_rate"), name}}, in), text_role::note});
+}
+
+}  // namespace
+
+void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
+  sheet_table table{"", {}};
+  table.rows.resize(rows.size());
+  const auto add_column = [&](sheet_column head, auto cell) {
+    table.columns.push_back(std::move(head));
+    for (std::size_t i = 0; i < rows.size(); ++i) table.rows[i].push_back(cell(rows[i]));
+  };
+  const auto add_key_if_it_varies = [&](std::string_view head, auto text) {
+    if (distinct(rows, text).size() < 2) return;
+    add_column({"", translated(head, to.in), false},
+               [&text](const row* r) { return sheet_cell{text(r)}; });
+  };
+  add_column({"", translated("lock", to.in), false},
+             [&found](const row* r) { return found.lock_cell({r}, name_with_options(*r)); });
+  if (found.has_several_topologies()) {
+    add_key_if_it_varies("cluster mode", [](const row* r) { return r->topology; });
+  }
+  if (to.is_brief) {
+    add_key_if_it_varies("scenario",
+                         [&to](const row* r) { return translated(r->scenario, to.in); });
+    add_key_if_it_varies("setting", [](const row* r) { return r->sweep; });
+  }
+  table.key_columns = table.columns.size();
+  for (const main_metric& metric : main_metrics) {
+    if (!has_metric(rows, metric.name)) continue;
+    add_column(
+        {.group = "", .name = metric_heading(metric.name, to.in), .drop_order = metric.drop_order},
+        [&](const row* r) { return found.metric_cell(r, metric.name); });
+  }
+  add_column({"", translated("safety", to.in), false},
+             [&found](const row* r) { return found.safety_cell({r}); });
+  for (const row* r : rows) {
+    to.sources.push_back({r});
+    if (!to.is_brief) table.row_headings.push_back(scenario_text(*r, to.in));
+  }
+  to.tables.push_back(std::move(table));
+}
+
+void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& to) {
+  const auto scenario_of = [&to](const row& r) { return scenario_text(r, to.in); };
+  const std::vector<std::string> scenarios = distinct(rows, scenario_of);
+  row_refs all;
+  for (const std::string& scenario : scenarios) {
+    const message title{"closing_in", {translated("TPS versus latency", to.in), scenario}};
+    sheet_chart chart{
+        text_of(title, to.in), {"TPS", unit::rate}, {translated("p99 latency", to.in), unit::time}};
+    row_refs its;
+    for (const row& r : rows) {
+      if (scenario_of(r) != scenario) continue;
+      its.push_back(&r);
+      chart.series.push_back(found.series(r));
+      add_throughput_point(&r, &r, "p99", chart.series.back());
+    }
+    to.charts.push_back(std::move(chart));
+    add_fastest(found, its, scenarios.size() > 1, to);
+    all.insert(all.end(), its.begin(), its.end());
+  }
+  add_main_metrics(all, found, to);
+  found.add_notes(to);
+}
+
+void add_answer(const std::vector<row>& rows, const layout_parts& parts, sheet& to) {
+  std::vector<std::string> answers = parts.answers;
+  if (answers.size() > most_answers) {
+    answers.resize(most_answers - 1);
+    const std::string rest = with_separators(parts.answers.size() - answers.size());
+    answers.push_back(sentence_of({to.is_brief ? "short_answers" : "page_answers", {rest}}, to.in));
+  }
+  add_short_verdict(rows, held_count(rows), answers, to);
+}
+
+void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet& to) {
+  add_answer(rows, parts, to);
+  if (rows.empty()) return;
+  sheet_table table = parts.tables.at(0);
+  drop_columns_to_fit(table, to.width);
+  sheet_section& section = to.add_section();
+  section.add_table(table);
+  section.add_all(parts.notes, text_role::note);
+  const std::size_t dropped = parts.tables[0].columns.size() - table.columns.size();
+  if (dropped > 1 || (dropped > 0 && !rows.front().sweep.empty())) {
+    section.add(
+        {sentence_of({"short_columns", {std::to_string(dropped)}}, to.in), text_role::note});
+  }
+  const std::string success = metric_heading("success_rate", to.in);
+  if (std::ranges::count(table.columns, success, &sheet_column::name) == 0) {
+    add_lowest_success(rows, to.in, section);
+  }
+
+  const auto lines =
+      static_cast<std::size_t>(std::ranges::count(sheet_terminal(to, to.width), '\n'));
+  // The note on the omitted rows takes a line too.
+  if (lines <= screen_lines || table.rows.size() <= fewest_screen_rows + 1) return;
+  const std::size_t omitted =
+      std::min(lines + 1 - screen_lines, table.rows.size() - fewest_screen_rows);
+  keep_rows(table, parts.sources, table.rows.size() - omitted);
+  section.blocks.front() = std::move(table);
+  section.add({sentence_of({"short_rows", {with_separators(omitted)}}, to.in), text_role::note});
+}
+
+}  // namespace lockmark::report
