@@ -522,6 +522,7 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"table_not_tested_label", "{} (not tested)", "{}（未检验）"},
     sentence{"short_level", "{}, level with {}", "{}，与 {} 相当"},
     sentence{"short_level_many", "{}, level with {} others", "{}，与另 {} 个相当"},
+    sentence{"short_tie", "a tie of {} locks", "{} 个不相上下的锁"},
     sentence{"short_then", "{}, then {}", "{}，其次是 {}"},
     sentence{"short_with_class", "{}; with a safety class, {}",
              "{}；有安全等级的锁中是 {}"},

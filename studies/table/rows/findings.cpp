@@ -297,6 +297,7 @@ void findings::add_winner(const row_refs& rows, std::string_view metric, const m
     text = text_of({"short_level_many", {text, std::to_string(level.size())}}, in_);
   if (best != sorted.front() && std::ranges::count(level, sorted.front()) == 0) {
     const bool is_second = sorted[1] == best || std::ranges::count(level, sorted[1]) > 0;
+    if (!level.empty()) text = text_of({"short_tie", {std::to_string(level.size() + 1)}}, in_);
     text = text_of({is_second ? "short_then" : "short_with_class", {label(sorted.front()), text}},
                    in_);
   }
