@@ -49,6 +49,19 @@ double longest_bar(const sheet_table& table, index_range rows, std::size_t colum
   return longest;
 }
 
+// If one group has all the numbers, as the values of a sweep do, its columns share a scale.
+double bar_scale(const sheet_table& table, index_range rows, std::size_t column) {
+  const std::string& group = table.columns[column].group;
+  double shared = 0;
+  for (std::size_t c = 0; c < table.columns.size(); ++c) {
+    if (group.empty() || (table.columns[c].is_number && table.columns[c].group != group)) {
+      return longest_bar(table, rows, column);
+    }
+    shared = std::max(shared, longest_bar(table, rows, c));
+  }
+  return shared;
+}
+
 // Adds a cell's contents to the data of its column.
 json cell_data(json data, const sheet_cell& cell, double longest) {
   const std::string text = cell.bar ? cell.text : cell.text + cell.range;
@@ -75,7 +88,7 @@ json table_part(const sheet_table& table, index_range rows, index_range values) 
                     {"is_prose", column.is_prose},
                     {"is_key", c < table.key_columns}};
     data["heads"].push_back(head);
-    const double longest = longest_bar(table, rows, c);
+    const double longest = bar_scale(table, rows, c);
     for (std::size_t r = rows.first; r < rows.end; ++r) {
       data["rows"][r - rows.first]["cells"].push_back(cell_data(head, table.rows[r][c], longest));
     }
