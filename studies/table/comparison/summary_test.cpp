@@ -102,8 +102,9 @@ TEST(brief_table, shows_the_unmet_limit_of_a_sweep) {
     const auto is = &r == &c.rows.back() ? verdicts::state::refuted : verdicts::state::proven;
     r.obligations.record({verdicts::kind::limit, "--require p99<1s", is, 1, "p99 was measured"});
   }
-  EXPECT_THAT(one_screen(c), AllOf(HasSubstr("4ms does not (FAILED)"), HasSubstr("\nFAILED: "),
-                                   Not(HasSubstr("at hold=1ms"))));
+  EXPECT_THAT(one_screen(c),
+              AllOf(HasSubstr(" unmet limit\n"), HasSubstr("4ms does not\n  (FAILED)"),
+                    HasSubstr("\nFAILED: "), Not(HasSubstr("at hold=1ms"))));
 }
 
 TEST(brief_table, has_all_columns_with_wide) {

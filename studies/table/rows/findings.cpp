@@ -155,7 +155,6 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   if (is_page_ && value.value && f.in != unit::count) {
     const interval runs = r->interval_of(f).value_or(interval{});
     cell.bar = {*value.value, runs.low, runs.high};
-    if (cell_text(f, {runs.low}) != cell_text(f, {runs.high})) cell.range = range_text(*r, f);
   }
   return cell;
 }
@@ -189,7 +188,9 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
   if (!flawed.empty()) {
     const row* const worst =
         std::ranges::min(flawed, {}, [](const row* r) { return r->verdict().is(); });
-    return {translated(state_text(*worst), in_),
+    // In this column, FAILED would read as a safety violation.
+    const std::string state = state_text(*worst);
+    return {translated(state == "FAILED" ? "unmet limit" : state, in_),
             std::max(tone::doubtful, tone_of(worst->verdict()))};
   }
   const bool held = lock_state_of(joint_verdict(rows).obligations()) == verdicts::lock_state::held;

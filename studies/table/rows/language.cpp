@@ -79,6 +79,7 @@ constexpr std::array phrases{
     phrase{"setting", "设置"},
     phrase{"pending", "待测"},
     phrase{"FAILED", "未通过"},
+    phrase{"unmet limit", "未达要求"},
     phrase{"Notes", "说明"},
     phrase{"Findings", "详细结论"},
     phrase{"All changes", "全部变化"},

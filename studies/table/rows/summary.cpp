@@ -23,9 +23,9 @@ struct main_metric {
   int drop_order = 0;
 };
 
-constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 3},
-                                  main_metric{"p50", 2},      main_metric{"p99", 4},
-                                  main_metric{"fairness", 1}, main_metric{"recovery"}};
+constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 1},
+                                  main_metric{"p50", 3},      main_metric{"p99", 4},
+                                  main_metric{"fairness", 2}, main_metric{"recovery"}};
 
 bool has_metric(const row_refs& rows, std::string_view name) {
   return std::ranges::any_of(rows, [name](const row* r) { return (*r)[name].value.has_value(); });

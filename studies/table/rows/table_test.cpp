@@ -270,7 +270,7 @@ TEST(table, narrow_terminal_keeps_what_differs) {
   EXPECT_THAT(
       text,
       HasSubstr("Columns with the same value in every row: cluster mode = redis, implementation"));
-  EXPECT_THAT(lines_of(table_terminal({measured_row(), other}, 73))[1],
+  EXPECT_THAT(lines_of(table_terminal({measured_row(), other}, 78))[1],
               AllOf(HasSubstr("  safety  "), Not(HasSubstr("violations"))));
   row broken = other;
   broken["violations"] = {7};
