@@ -163,6 +163,8 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
       chart.series.push_back(found.series(r));
       add_throughput_point(&r, &r, "p99", chart.series.back());
     }
+    // The same order gives a lock the same color in every chart.
+    std::ranges::stable_sort(chart.series, {}, &chart_series::name);
     to.charts.push_back(std::move(chart));
     add_fastest(found, its, scenarios.size() > 1, to);
     all.insert(all.end(), its.begin(), its.end());
