@@ -302,6 +302,7 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
     if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
     executed done = measure(plan, where);
     if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
+      clear_progress();
       print_message(
           fmt::format("lockmark: {}: could not finish: {}", printable(plan.row), done.result.why));
     }
