@@ -26,6 +26,16 @@
     scrollTo(0, before.top);
   }
 
+  // The bar draws the activity line, such as "run 3 of 8: ROW measuring  40 %  5 s left".
+  const activity = document.getElementById('activity')?.textContent ?? '';
+  const [, run = 1, runs = 1] = activity.match(/^run (\d+) of (\d+): /) ?? [];
+  const isOver = / (draining|probing for|cleaning up)/.test(activity);
+  const percent = isOver ? 100 : activity.match(/ measuring +(\d+) %/)?.[1];
+  const bar = document.querySelector('progress');
+  if (bar && (percent || Number(runs) > 1)) {
+    bar.value = (Number(run) - 1 + Number(percent ?? 0) / 100) / Number(runs);
+  }
+
   const ageMs = Date.now() - Number(document.getElementById('live')?.dataset.written);
   const stale = document.getElementById('stale');
   if (stale && ageMs > staleMs) {
