@@ -19,6 +19,7 @@ lockmark_library(lm_cli OPTIMIZE Og
     commands/help/command_line.cpp commands/help/completion.cpp commands/help/help_page.cpp
     commands/help/topics.cpp commands/help/verdict_words.cpp commands/report/command_report.cpp
     commands/report/saved_result.cpp ${agent_commands}
+    commands/try_output.cpp
   USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_doctor CLI11::CLI11)
 lockmark_templates(lm_cli lockmark::cli commands/help)
 
@@ -32,6 +33,7 @@ lockmark_test(cli_unit_test
   SOURCES metrics_contract_test.cpp commands/agreement_test.cpp commands/explain_test.cpp
     options/job_template_test.cpp commands/help/command_line_test.cpp
     commands/help/topics_test.cpp commands/report/verdict_outputs_test.cpp
+    commands/try_output_test.cpp
   USES lm_cli lm_sample_metrics LABELS unit)
 lockmark_fuzz(report_fuzz SOURCES commands/report/report_fuzz.cpp
   FUZZES lm_report lm_fault_matrix lm_table LONGEST 60)

@@ -128,7 +128,7 @@ constexpr auto sentences = std::to_array<sentence>({
              "connections. Raise the size in connections=pool(SIZE)",
              "连接池：客户端有 {} % 的时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
     sentence{"bottleneck_clients",
-             "too few clients: nothing was saturated with {}. Raise --clients for more throughput",
+             "too few clients: nothing was saturated with {}. Raise --clients for more TPS",
              "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},
@@ -156,7 +156,7 @@ constexpr auto sentences = std::to_array<sentence>({
              "stalled, or a key stayed locked",
              "服务中断：虽有客户端等待，{} s 内未授予任何锁。服务器停顿，或键一直未释放"},
     sentence{"too_few_clients",
-             "the load was not delivered: {} clients are too few for {}/s; use --clients {}",
+             "the load was not delivered: too few clients ({}) for {}/s; use --clients {}",
              "负载未达到：{} 个客户端不足以发出每秒 {} 次尝试；请使用 --clients {}"},
     sentence{"burst_unfinished",
              "the load was not delivered: only {} of the burst's {} requests ended",
@@ -341,7 +341,7 @@ constexpr auto sentences = std::to_array<sentence>({
              "客户端在独立进程中：每次调用的管道开销为 {}（p99 为 {}），已扣除"},
     sentence{"long_pipe",
              "IPC overhead is high ({} ms at {}, limit {} ms) and may include queueing in the "
-             "external client, so the corrected response time of {} ms is an estimate",
+             "external client, so the corrected latency of {} ms is an estimate",
              "已从响应中扣除管道开销 {} ms（{} 处，上限 {} ms），余下 {} ms 只是估计值："
              "因为客户端未及时读取的请求也在管道中等待"},
     sentence{"pipe_unknown",
@@ -377,11 +377,11 @@ constexpr auto sentences = std::to_array<sentence>({
              "stay locked after a crash or a lost request",
              "卡死（符合预期）：键 {} 有 {} s 无法获取；已知该锁在崩溃或请求丢失后不会自动释放"},
     sentence{"progress_not_due",
-             "progress not confirmed: key {} was still locked after {} s, but its lease or "
+             "progress unknown: key {} was still locked after {} s, but its lease or "
              "session can take {} s to expire; shorten that timeout or run for longer",
              "进展未确认：键 {} 在 {} s 后仍被锁定，但租约或会话可解释 {} s；"
              "请将其缩短或延长运行时间"},
-    sentence{"progress_undecided", "progress not confirmed: key {} may still be locked ({})",
+    sentence{"progress_undecided", "progress unknown: key {} may still be locked ({})",
              "进展未确认：键 {} 可能仍被锁定（{}）"},
     sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
              "失败或未得到应答的调用占用了客户端 {} % 的时间"},

@@ -10,6 +10,7 @@
 #include "harness/report/figures.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
+#include "harness/report/run_numbers.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::gate {
@@ -147,8 +148,8 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}, {}{}", t.metric(), r.censored ? "> " : "", report::value_text(f, *r.value),
-      failure_clause(t),
+      "{} was {}{}, {}{}", t.metric(), r.censored ? "> " : "",
+      report::with_plain_numbers(report::value_text(f, *r.value)), failure_clause(t),
       quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
                    : "");
 }

@@ -4,6 +4,7 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/run_numbers.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -170,10 +171,11 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   }
   if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
   const std::string was =
-      fmt::format("{} was {}", limit.metric(), report::cell_text(f, summary[f.name]));
+      fmt::format("{} was {}", limit.metric(),
+                  report::with_plain_numbers(report::cell_text(f, summary[f.name])));
   if (broken || (!summary.valid && !is_met_despite_noise(limit, f, measured, run.content))) {
     return result(state::unknown,
-                  fmt::format("{} was not confirmed ({}), and host noise may be the cause; measure "
+                  fmt::format("{} cannot be judged ({}), and host noise may be the cause; measure "
                               "again on a quieter machine",
                               limit.name(), was));
   }

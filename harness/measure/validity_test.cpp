@@ -102,7 +102,7 @@ TEST(validity, a_long_pipe_leaves_an_estimate) {
     EXPECT_THAT(texts_of(judge(m).reasons),
                 ElementsAre(HasSubstr(
                     "(5.10 ms at p99, limit 5.00 ms) and may include queueing in the external "
-                    "client, so the corrected response time of 10.00 ms is an estimate")));
+                    "client, so the corrected latency of 10.00 ms is an estimate")));
     m.pipe_p50_ns = 2'100'000;
     EXPECT_THAT(texts_of(judge(m).reasons),
                 ElementsAre(HasSubstr("(2.10 ms at p50, limit 2.00 ms)")));

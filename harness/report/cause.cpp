@@ -50,7 +50,7 @@ std::string cause_in(const json& content) {
     const bool came_first = from_s <= overlap.from_s + 0.1;
     if (came_first && meet({from_s, from_s + fault.at("for_s").get<double>()}, overlap)) {
       return fmt::format("The first violation occurred at {:.2f} s, during a fault {}",
-                         overlap.from_s, named(fault));
+                         std::max(0.0, overlap.from_s), named(fault));
     }
     if (from_s < overlap.from_s) last = &fault;
   }

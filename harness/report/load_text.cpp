@@ -5,6 +5,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
+#include "harness/report/run_numbers.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -47,9 +48,9 @@ json stage_data(const json& stage) {
   }
   data["note"] = note;
   const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
-  data["text"] = fmt::format("{}: offered {}, granted {}, success {}, p50 {}, p99 {}{}{}",
-                             part("period"), part("offered"), part("granted"), part("success"),
-                             part("p50"), part("p99"), note.empty() ? "" : "; ", note);
+  data["text"] = with_plain_numbers(fmt::format(
+      "{}: offered {}, granted {}, success {}, p50 {}, p99 {}{}{}", part("period"), part("offered"),
+      part("granted"), part("success"), part("p50"), part("p99"), note.empty() ? "" : "; ", note));
   return data;
 }
 
@@ -63,8 +64,9 @@ json operation_data(const operation_row& o) {
             {"granted", o.tps.value ? cell("tps", o.tps) + "/s" : "-"},
             {"p50", cell("p50", o.p50)},
             {"p99", cell("p99", o.p99)}};
-  std::string text = fmt::format("{}: {} of {} granted", o.name,
-                                 cell("success_rate", o.success_rate), cell("samples", o.samples));
+  std::string text =
+      fmt::format("{}: {} of {} granted", o.name, cell("success_rate", o.success_rate),
+                  with_plain_numbers(cell("samples", o.samples)));
   if (o.p50.value) text += ", p50 " + cell("p50", o.p50);
   if (o.p99.value) text += ", p99 " + cell("p99", o.p99);
   data["text"] = text;

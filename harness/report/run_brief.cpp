@@ -5,6 +5,8 @@
 #include <array>
 #include <cmath>
 #include <fstream>
+#include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "harness/base/errors.hpp"
@@ -12,14 +14,18 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/run_numbers.hpp"
+#include "harness/report/run_screen.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "harness/stats/hlog.hpp"
 
 namespace lockmark::report {
 namespace {
 
-constexpr std::size_t brief_label_width = 14;
+// Leaves room for the address of the live report and the path of the final one.
+constexpr std::size_t brief_height = 20;
 
 // Empty if the log is missing or damaged.
 stats::histogram granted_responses(const std::filesystem::path& folder) {
@@ -61,25 +67,6 @@ std::string latency_text(const row& r) {
   return parts.empty() ? "-" : joined(parts, {}, "   ");
 }
 
-// Copies the lines with this label and their continuations.
-void copy_lines(const std::vector<run_line>& from, std::string_view label,
-                std::string_view new_label, std::vector<run_line>& to) {
-  bool is_wanted = false;
-  for (run_line line : from) {
-    if (!line.label.empty()) is_wanted = line.label == label;
-    if (!is_wanted) continue;
-    if (!line.label.empty()) line.label = new_label;
-    to.push_back(std::move(line));
-  }
-}
-
-// The details in parentheses are left to the full report.
-void cut_last_line(std::vector<run_line>& lines, std::string_view label, std::string_view at) {
-  if (lines.back().label != label) return;
-  std::string& text = lines.back().text;
-  text.erase(std::min(text.find(at), text.size()));
-}
-
 // The server's counts stand in for requests that were not recorded.
 bool needs_commands(const json& content) {
   const std::string kind = shown(look(content, {"verdict", "bottleneck", "kind"}));
@@ -95,51 +82,186 @@ bool has_notable_log(const json& content) {
          look(content, {"verdict", "bottleneck", "kind"}) == "errors";
 }
 
-std::vector<run_line> timing_lines(const row& r, const std::vector<run_line>& full,
-                                   const std::string& histogram) {
-  std::vector<run_line> lines;
-  // A standby job makes one long attempt for each client.
-  copy_lines(full, "takeover", "takeover", lines);
-  if (!lines.empty()) return lines;
-  copy_lines(full, "burst", "burst", lines);
-  copy_lines(full, "rate", "throughput", lines);
-  copy_lines(full, "success", "success", lines);
-  lines.push_back({"latency", latency_text(r)});
-  if (!histogram.empty()) lines.push_back({"", histogram});
-  for (const char* label : {"operations", "stages", "wait"}) copy_lines(full, label, label, lines);
-  return lines;
+// The values of a stage or an operation, so that the worst one sorts first.
+using badness = std::tuple<bool, double, double>;
+
+badness badness_of_stage(const json& stage) {
+  const bool has_recovered =
+      !is_true(look(stage, {"follows_spike"})) || !look(stage, {"recovery_ns"}).is_null();
+  const json& success = look(stage, {"success_rate"});
+  return {has_recovered, success.is_null() ? 1 : real_of(success),
+          -real_of(look(stage, {"response_p99_ns"}))};
 }
 
-std::vector<run_line> usual_lines(const json& content, const row& r,
-                                  const std::vector<run_line>& full, const std::string& histogram) {
-  std::vector<run_line> lines = timing_lines(r, full, histogram);
-  for (const char* label : {"bottleneck", "deadlock", "hang", "requests"}) {
-    copy_lines(full, label, label, lines);
-  }
-  if (needs_commands(content)) copy_lines(full, "commands", "commands", lines);
-  if (has_notable_log(content)) copy_lines(full, "logged", "logged", lines);
-  copy_lines(full, "verdict", "exclusion", lines);
-  cut_last_line(lines, "exclusion", " (violation rate");
-  copy_lines(full, "checked", "checked", lines);
-  for (const char* label : {"violation", "fault", "meanwhile", "progress", "errors", "preflight"}) {
-    copy_lines(full, label, label, lines);
-  }
-  copy_lines(full, "figures", "measurement", lines);
-  copy_lines(full, "client", "client", lines);
-  copy_lines(full, "limits", "limits", lines);
-  copy_lines(full, "setup", "setup", lines);
-  return lines;
+badness badness_of_operation(const operation_row& o) {
+  return {true, o.success_rate.value.value_or(0), -o.p99.value.value_or(0)};
 }
 
-// The timings, the errors and the blocked keys of such a run all follow from the loss.
-std::vector<run_line> lost_server_lines(const std::vector<run_line>& full) {
-  std::vector<run_line> lines{{"measurement", "INCOMPLETE", tone::doubtful}};
-  copy_lines(full, "verdict", "exclusion", lines);
-  cut_last_line(lines, "exclusion", " (violation rate");
-  for (const char* label : {"violation", "fault", "meanwhile", "hang"})
-    copy_lines(full, label, label, lines);
-  return lines;
+// Groups the digits of the measured value. The limit and any error stay as the user wrote them.
+std::string limit_for_people(const std::string& text) {
+  const std::size_t from = text.find(" was ");
+  if (from == std::string::npos) return text;
+  const std::size_t to = std::min(text.find(", ", from), text.size());
+  return text.substr(0, from) + with_grouped_numbers(text.substr(from, to - from)) +
+         text.substr(to);
 }
+
+class brief_entries {
+ public:
+  explicit brief_entries(const recorded_run& run)
+      : run_(run), row_(row_of(run)), verdict_(row_.verdict()), full_(run_lines(run)) {}
+
+  std::vector<screen_entry> select(const std::string& histogram) && {
+    if (lost_its_server(run_)) {
+      // The timings, the errors and the blocked keys all follow from the loss.
+      entries_.push_back({"measurement", {"INCOMPLETE"}, tone::doubtful});
+      add_safety();
+      copy("hang");
+      if (has_notable_log(run_.content)) copy("logged");
+    } else if (!has_failed_probe(run_)) {
+      add_timings(histogram);
+      add_causes();
+      add_safety();
+      for (const char* label : {"progress", "errors", "preflight"}) copy(label);
+      add_measurement();
+      if (is_true(look(run_.content, {"client", "partial"}))) copy("client");
+      add_limits();
+    }
+    entries_.push_back({"result", {answer()}, tone_of(verdict_), when_short::keep});
+    return std::move(entries_);
+  }
+
+ private:
+  // Adds the lines of the full report that have this label, and their continuations.
+  screen_entry& copy(const std::string& label) {
+    screen_entry& entry = entries_.emplace_back(screen_entry{label});
+    bool is_wanted = false;
+    for (const run_line& line : full_) {
+      if (!line.label.empty()) is_wanted = line.label == label;
+      if (line.label == label) entry.shade = line.shade;
+      if (is_wanted) entry.items.push_back(line.text);
+    }
+    return entry;
+  }
+
+  screen_entry& copy_numbers(const std::string& label) {
+    screen_entry& entry = copy(label);
+    for (std::string& item : entry.items) item = with_grouped_numbers(item);
+    return entry;
+  }
+
+  template <class Range, class Badness>
+  void copy_list(const std::string& label, const Range& sources, Badness badness_of) {
+    screen_entry& entry = copy_numbers(label);
+    std::vector<badness> ranks;
+    std::ranges::transform(sources, std::back_inserter(ranks), badness_of);
+    if (ranks.size() != entry.items.size()) return;
+    std::vector<std::size_t> order(ranks.size());
+    std::iota(order.begin(), order.end(), std::size_t{0});
+    std::ranges::stable_sort(order, {}, [&ranks](std::size_t i) { return ranks[i]; });
+    for (const std::size_t i : order) entry.worst_first.push_back(entry.items[i]);
+  }
+
+  void add_timings(const std::string& histogram) {
+    // A standby job makes one long attempt for each client.
+    if (!copy("takeover").items.empty()) return;
+    copy_numbers("burst");
+    copy_numbers("rate").label = "TPS";
+    copy_numbers("success").label = "success rate";
+    entries_.push_back({"latency", {latency_text(row_)}});
+    if (!histogram.empty()) entries_.push_back({"", {histogram}, tone::plain, when_short::omit});
+    copy_list("operations", row_.operations, badness_of_operation);
+    copy_list("stages", look(run_.content, {"stages"}), badness_of_stage);
+    copy("wait").may = when_short::omit;
+  }
+
+  void add_causes() {
+    for (const char* label : {"bottleneck", "deadlock", "hang"}) copy(label);
+    copy("requests").may = when_short::omit;
+    if (needs_commands(run_.content)) copy("commands").may = when_short::omit;
+    if (has_notable_log(run_.content)) copy("logged");
+  }
+
+  void add_safety() {
+    screen_entry& exclusion = copy("verdict");
+    exclusion.label = "exclusion";
+    std::string& text = exclusion.items.at(0);
+    text.erase(std::min(text.find(" (violation rate"), text.size()));
+    if (text.starts_with("held")) text = with_grouped_numbers(text);
+    if (verdict_.headline().find(text) != std::string::npos) exclusion.items.clear();
+    copy("checked");
+    add_violation();
+    copy("fault");
+    copy("meanwhile");
+  }
+
+  void add_violation() {
+    const json& examples = look(run_.content, {"safety", "examples"});
+    if (examples.empty()) return;
+    const json& first = examples.front();
+    const std::string text =
+        fmt::format("key {} had two holders for {}{}: {} and {}", shown(look(first, {"key"})),
+                    shown_time(look(first, {"overlap_ns"})),
+                    is_true(look(first, {"certain"})) ? "" : ", within the clock error",
+                    shown(look(first, {"first", "who"})), shown(look(first, {"second", "who"})));
+    entries_.push_back({"violation", {text}, tone::bad});
+  }
+
+  // The full report has the statistics about the load generator and its host.
+  void add_measurement() {
+    screen_entry& entry = copy("figures");
+    entry.label = "measurement";
+    std::erase(entry.items, "- " + verdict_.reason());
+    for (const message& reason : row_.reasons) {
+      const bool is_summarized = (row_.valid || row_.only_noise) && is_generator_limit(reason.id);
+      if (is_summarized) std::erase(entry.items, "- " + text_of(reason));
+    }
+    if (has_met_limits_despite_noise()) entry.items.erase(entry.items.begin());
+  }
+
+  // Lists the limits that the result does not name, the worst first.
+  void add_limits() {
+    auto limits = row_.obligations.only({verdicts::kind::limit}).all();
+    std::ranges::stable_sort(limits, {}, verdicts::grade_of);
+    screen_entry& entry = entries_.emplace_back(screen_entry{"limits"});
+    for (const verdicts::obligation& limit : limits) {
+      const std::string text = verdicts::sentence_of(limit);
+      if (text == verdict_.reason()) continue;
+      const char* const word = limit.is == verdicts::state::refuted   ? "FAILED: "
+                               : limit.is == verdicts::state::unknown ? "UNDECIDED: "
+                                                                      : "";
+      entry.items.push_back(word + limit_for_people(text));
+    }
+  }
+
+  bool is_decided_by(verdicts::kind kind) const {
+    return !verdict_.findings().empty() && verdict_.findings().front().of == kind;
+  }
+
+  bool has_met_limits_despite_noise() const {
+    return !row_.valid && is_decided_by(verdicts::kind::full_speed);
+  }
+
+  std::string answer() const {
+    if (has_met_limits_despite_noise()) {
+      return verdict_.word() +
+             ": every limit was met, although host noise slowed the run and made its timings "
+             "INVALID for comparisons";
+    }
+    if (verdict_.is_green() && !limit_lines(verdict_).empty()) {
+      return verdict_.word() + ": every limit was met";
+    }
+    if (is_decided_by(verdicts::kind::limit)) return limit_for_people(verdict_.headline());
+    const bool is_count = is_decided_by(verdicts::kind::exclusion) && !has_failed_probe(run_);
+    return is_count ? with_grouped_numbers(verdict_.headline()) : verdict_.headline();
+  }
+
+  const recorded_run& run_;
+  const row row_;
+  const verdicts::verdict verdict_;
+  const std::vector<run_line> full_;
+  std::vector<screen_entry> entries_;
+};
 
 }  // namespace
 
@@ -155,32 +277,20 @@ bool has_failed_probe(const recorded_run& run) {
 
 std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
                       const std::string& next_command, std::size_t width, const style& look) {
-  const row r = row_of(run);
-  const std::vector<run_line> full = run_lines(run);
-  const std::size_t room = width - brief_label_width;
-  std::vector<run_line> lines;
-  if (lost_its_server(run)) {
-    lines = lost_server_lines(full);
-    if (has_notable_log(run.content)) copy_lines(full, "logged", "logged", lines);
-  } else if (!has_failed_probe(run)) {
-    lines = usual_lines(run.content, r, full, histogram_text(granted_responses(folder), room));
+  constexpr std::size_t usual_width = 80;
+  const std::string histogram =
+      histogram_text(granted_responses(folder), width - screen_label_width);
+  const std::vector<screen_entry> entries =
+      from_content(run, [&](const json&) { return brief_entries(run).select(histogram); });
+  const std::string title = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
+  std::string next;
+  if (!next_command.empty()) {
+    next = joined(command_lines("Details:", next_command, width), {}, "\n") + "\n";
   }
-  copy_lines(full, "result", "result", lines);
-
-  std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
-  for (run_line& line : lines) {
-    for (const std::string& part : terminal_lines(line.text, room)) {
-      text += fmt::format("  {:<{}}{}\n", line.label, brief_label_width - 2,
-                          look.paint(part, line.shade));
-      line.label.clear();
-    }
-  }
-  if (next_command.empty()) return text;
-  std::string label = "next";
-  for (const std::string& part : command_lines("", next_command, room)) {
-    text += fmt::format("  {:<{}}{}\n", std::exchange(label, ""), brief_label_width - 2, part);
-  }
-  return text;
+  // A narrow terminal scrolls rather than lose more text.
+  const std::size_t height = std::max(brief_height, brief_height * usual_width / width);
+  const auto taken = static_cast<std::size_t>(std::ranges::count(title + next, '\n'));
+  return title + screen_text(entries, width, height - std::min(taken, height / 2), look) + next;
 }
 
 }  // namespace lockmark::report

@@ -14,6 +14,7 @@
 #include "harness/report/load_text.hpp"
 #include "harness/report/markdown.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/run_numbers.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/report/wait_text.hpp"
@@ -69,6 +70,10 @@ std::string verdict_text(const json& content, const row& r) {
 std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
   if (r.fell_short) return "INVALID: the requested experiment did not take place";
+  // Only its limits can make a noisy run pass.
+  if (r.only_noise && r.verdict().is() == verdicts::grade::qualified) {
+    return "INVALID for comparisons, but good enough for the limits: noise only adds latency";
+  }
   if (r.only_noise) return "INVALID: host noise distorted the timings";
   if (!r.valid) return "INVALID: do not use these results";
   if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
@@ -80,8 +85,18 @@ std::string figures_text(const json& content, const row& r) {
   return text;
 }
 
+// An attempt also counts as a timeout if its next try would be too late, however briefly it waited.
+bool gave_up_early(const json& content) {
+  const json& longest_ns = look(content, {"fairness", "longest_wait_ns"});
+  const bool was_never_retried =
+      look(content, {"counts", "tries"}) == look(content, {"counts", "attempts"});
+  return was_never_retried && longest_ns.is_number() &&
+         2 * real_of(longest_ns) < real_of(look(content, {"run", "wait_ns"}));
+}
+
 // The words that follow a count of run.json's `counts`.
-std::string_view counter_text(std::string_view name) {
+std::string_view counter_text(std::string_view name, const json& content) {
+  if (name == "refused_deadline" && gave_up_early(content)) return "refused with no time to retry";
   static constexpr std::pair<std::string_view, std::string_view> texts[] = {
       {"refused_busy", "refused before the timeout"},
       {"refused_deadline", "timed out"},
@@ -110,7 +125,8 @@ std::string success_text(const json& content, const row& r) {
   for (const auto& [name, n] : content.at("counts").items()) {
     const bool is_ending =
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
-    if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n.dump(), counter_text(name)));
+    if (is_ending && n != 0)
+      others.push_back(fmt::format("{} {}", n.dump(), counter_text(name, content)));
   }
   // Before format 1.14, the success rate left out dropped attempts.
   const bool counts_dropped = content.at("verdict").contains("incomplete");
@@ -124,7 +140,7 @@ std::string rate_text_of(const json& content, const row& r) {
   const figure& tps = known_figure("tps");
   const reading& grants = r[tps.name];
   if (!grants.value) return "-";
-  return fmt::format("{} grants/s over {:.2f} s", r.cell(tps.name),
+  return fmt::format("{} grants/s over {:.2f} s", with_plain_numbers(r.cell(tps.name)),
                      content.at("run").at("window_s").get<double>());
 }
 
@@ -170,9 +186,29 @@ std::string chosen_settings(const json& content, const row& r) {
          (settings.empty() ? "" : "; server settings: " + joined(settings));
 }
 
+// Times count from the start of the measurement, or from the first grant if that was earlier.
+void add_examples(json examples, json& data) {
+  constexpr std::size_t examples_shown = 3;
+  while (examples.size() > examples_shown) examples.erase(examples.size() - 1);
+  double origin_ns = 0;
+  for (const json& each : examples) {
+    for (const char* hold : {"first", "second"}) {
+      origin_ns = std::min(origin_ns, each.at(hold).at("granted_ns").get<double>());
+    }
+  }
+  for (json& each : examples) {
+    for (const char* hold : {"first", "second"}) {
+      for (const char* end : {"granted_ns", "release_sent_ns"}) {
+        each[hold][end] = each[hold].at(end).get<double>() - origin_ns;
+      }
+    }
+  }
+  data["examples"] = std::move(examples);
+  data["lead_ns"] = -origin_ns;
+}
+
 // The content, and what its lines say beyond it.
 json data_of(const json& content, const row& r) {
-  constexpr std::size_t examples_shown = 3;
   json data = content;
   data["limits"] = content.value("limits", json());
   data["verdict_says"] = verdict_text(content, r);
@@ -195,12 +231,7 @@ json data_of(const json& content, const row& r) {
       r.errors > 0 && content.at("verdict").at("errors").at("from_s").is_number();
   data["reasons"] = texts_of(of_figures);
   data["found"] = safety_findings(content.at("safety"));
-  json examples = content.at("safety").at("examples");
-  while (examples.size() > examples_shown) examples.erase(examples.size() - 1);
-  for (const json& each : examples) {
-    if (each.at("second").at("granted_ns") < 0) data["in_warmup"] = true;
-  }
-  data["examples"] = std::move(examples);
+  add_examples(content.at("safety").at("examples"), data);
   if (content.contains("marks") && !content.at("marks").empty()) data["marks"][0]["first"] = true;
   data["safety_is"] = r.declares_safety() ? r.safety_class : "the client declares no safety class";
   data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(content, r);
@@ -221,12 +252,13 @@ std::string on_one_line(const std::string& text) {
 
 std::vector<run_line> lines_of(const json& data, const row& r) {
   std::istringstream text(
-      templates::filled({templates, on_one_line, formatted, true}, "run_lines", data));
+      templates::filled({templates, on_one_line, formatted_for_run, true}, "run_lines", data));
   const verdicts::verdict v = r.verdict();
   std::vector<run_line> lines;
   for (std::string each; std::getline(text, each);) {
     const auto tab = each.find('\t');
     run_line& l = lines.emplace_back(run_line{each.substr(0, tab), each.substr(tab + 1)});
+    if (l.label == "burst" || l.label == "deadlock") l.text = with_plain_numbers(l.text);
     if (l.label == "result") l.shade = tone_of(v);
     if (l.label == "verdict") l.shade = tone_of_lock(v);
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
@@ -259,7 +291,7 @@ json facts_of(const json& provenance) {
 
 std::optional<std::string> formatted_safely(const std::string& format, const json& value,
                                             const templates::lookup& get) {
-  return format == "safe" ? markdown_text(shown(value)) : formatted(format, value, get);
+  return format == "safe" ? markdown_text(shown(value)) : formatted_for_run(format, value, get);
 }
 
 }  // namespace

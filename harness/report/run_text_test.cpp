@@ -57,8 +57,10 @@ TEST(run_text, says_what_was_in_the_warm_up) {
   run::sample_run s;
   s.r.found.certain_violations = 1;
   s.r.found.violations.assign(1, run::sample_violation(s.r));
-  s.r.found.violations[0].second.granted_ns = -1'000'000'000'000;
-  EXPECT_THAT(summary(s.r, 1000), HasSubstr("negative times are in the warm-up)"));
+  s.r.found.violations[0].first.granted_ns = s.r.window_start_ns - 900'000'000;
+  EXPECT_THAT(summary(s.r, 1000),
+              AllOf(HasSubstr("held it from 0.000 to 1040.000 ms"),
+                    HasSubstr("the first of these grants, 900 ms before the start of")));
 }
 
 // "Fewer than 1 in 1" would say nothing.
@@ -188,7 +190,7 @@ TEST(run_text, markdown) {
   const std::string text = run_markdown({"first", run::to_json(run::sample_run{}.r)});
   EXPECT_THAT(text, testing::StartsWith("### redis/lua, contended on redis://user:***@"));
   EXPECT_LT(text.find("**verdict**: held"), text.find("| acquire | n | p50"));
-  EXPECT_THAT(text, HasSubstr("| response | 5020 | 10.0 ms ("));
+  EXPECT_THAT(text, HasSubstr("| latency | 5,020 | 10.0 ms ("));
   EXPECT_THAT(text, HasSubstr("- server.appendfsync: everysec\n"));
   EXPECT_THAT(text, HasSubstr("- host cpu_model: unknown\n"));
   EXPECT_THAT(text, HasSubstr("<details>"));

@@ -86,6 +86,23 @@ void save_page(runner& runs, const std::filesystem::path& run_folder, report::ou
   runs.save_report(result);
 }
 
+// The summary includes the limits and the reason for its verdict.
+void print_brief_run(const context& c, const executed& done) {
+  print_result(run_report(c, done.written, done.folder, "text", false));
+  const std::filesystem::path page = done.folder / "report.html";
+  if (std::error_code unknown; exists(page, unknown)) {
+    print_result("Report: " + printable(page.string()) + "\n");
+  }
+}
+
+// Says why the run ended early or with an error, unless the screen already shows the same text.
+void print_problem(const executed& done, const verdicts::verdict& v, bool shows_reason) {
+  std::string problem = report::has_failed_probe(done.written) ? "" : done.result.why;
+  if (problem.empty() && v.is() == verdicts::grade::error) problem = v.reason();
+  if (problem.empty() || (shows_reason && problem == v.reason())) return;
+  print_message("lockmark: " + problem);
+}
+
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
   const auto limits = read_limits(g.limits);
   const bool can_choose = g.target().empty() && !plan.job.lock.empty();
@@ -119,16 +136,14 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
     save(done.folder / "run.json", run::dump(done.written.content));
   }
 
-  print_run(c, g, done);
+  const bool is_summary = g.output.format == "text" && is_brief(stdout, g.output.verbose);
+  if (!is_summary) print_run(c, g, done);
   const report::output result{.cases = {report::test_case_of(done.written)},
                               .obligations = report::row_of(done.written).obligations};
   save_page(runs, done.folder, result);
-  const verdicts::verdict v = verdicts::conclude(result.obligations);
-  if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
-    print_message("lockmark: " + done.result.why);
-  } else if (v.is() == verdicts::grade::error) {
-    print_message("lockmark: " + v.reason());
-  }
+  print_problem(done, verdicts::conclude(result.obligations),
+                is_summary && is_brief(stderr, false));
+  if (is_summary) print_brief_run(c, done);
   return g.output.format == "junit" ? runs.finish(result) : runs.finish_printed(result);
 }
 

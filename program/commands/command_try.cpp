@@ -1,18 +1,9 @@
-// A tour without questions: a lock of many articles is broken on one Redis, before the user's eyes,
-// and then held.
-#include <fmt/format.h>
-
-#include <algorithm>
-#include <cstdio>
+// A demo that breaks a common lock recipe on a temporary Redis server, and then repairs it.
 #include <filesystem>
 #include <memory>
 #include <vector>
 
-#include "harness/report/hold_bars.hpp"
-#include "harness/report/html/page.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
-#include "harness/report/text.hpp"
+#include "program/commands/try_output.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "runner/console/terminal.hpp"
@@ -23,104 +14,41 @@
 namespace lockmark::cli {
 namespace {
 
-struct scene {
-  const char* title;
-  const char* story;
-  const char* job;
-  std::vector<std::string> set;
-  const char* seen;  // said if two held the key
-  const char* not_seen;
-};
-
-std::vector<scene> scenes() {
-  return {
-      {"1. Acquire with SET NX PX, release with DEL",
-       "Four processes compete for one key. Each holds it for 1.5 s with a lease of 2 s. The first "
-       "holder is paused for 3 s, as it might be by garbage collection or a VM migration. When it "
-       "resumes, it deletes the key without checking who owns it.",
-       "faults/stale_release",
-       {"lock=redis/set_nx_px", "options.release=del"},
-       "The lease expired during the pause, so a second client acquired the lock. The first client "
-       "then deleted the second client's key, which let a third client acquire the lock as well.",
-       "No two clients held the lock at once in this run."},
-      {"2. Check the owner before releasing",
-       "The scenario is the same, but a Lua script now deletes the key only if the client still "
-       "owns it.",
-       "faults/stale_release",
-       {"lock=redis/lua"},
-       "Clients no longer delete each other's keys. However, a client that is paused for longer "
-       "than its lease still continues to work as if it held the lock.",
-       "No two clients held the lock at once in this run."},
-      {"3. Also check the lease before using the resource",
-       "Each client now tracks when its lease expires and stops using the protected resource at "
-       "that time.",
-       "faults/stale_release",
-       {"lock=redis/lua", "holder=careful"},
-       "This violation is unexpected. Please report it as a lockmark bug.",
-       "Only one client held the lock at a time. One risk remains: a request can still be in "
-       "flight when the lease expires. A fencing token lets the resource reject such a request."},
-  };
-}
-
-std::size_t text_width() {
-  return std::min<std::size_t>(width_of(stdout), 100);
-}
-
-void print_wrapped(const std::string& text) {
-  for (const std::string& line : report::wrapped(text, text_width())) fmt::print("{}\n", line);
-}
-
-report::recorded_run play(runner& runs, const scene& s) {
-  fmt::print("\n{}\n", s.title);
-  print_wrapped(s.story);
-  std::fflush(stdout);
-  const config::job job = job_template(s.job).resolve({}, {.defaults = s.set});
-  const planned_run plan{.row = s.title, .scenario = "stale_release", .job = job};
+report::recorded_run play(runner& runs, const try_scene& scene) {
+  // The pause hits the second hold, because the first one may begin before holds are recorded.
+  // It ends during the third. The think time lets the lock change hands.
+  std::vector<std::string> settings{"faults.1.at=1800ms", "faults.1.for=2500ms", "load.think=100ms",
+                                    "stop.duration=5s"};
+  settings.insert(settings.end(), scene.settings.begin(), scene.settings.end());
+  const config::job job = job_template("faults/stale_release").resolve({}, {.defaults = settings});
+  const planned_run plan{.row = scene.title, .scenario = "stale_release", .job = job};
   report::recorded_run run =
       runs.measure(plan, runs.servers("local:redis", inject::needs_of(job))).written;
   runs.stop_servers();
-  const auto& examples = run.content.at("safety").at("examples");
-  fmt::print("\n{}", report::hold_bars(examples, text_width()));
-  if (!examples.empty()) fmt::print("(X: two clients held the lock at once)\n");
-  print_wrapped(report::verdict_sentence(run));
-  print_wrapped(examples.empty() ? s.not_seen : s.seen);
-  std::fflush(stdout);
   return run;
 }
 
 int tour(const context& c, const command_options& g, runner& runs) {
-  print_wrapped(
-      "A lock should have only one holder at a time. This demo starts a temporary Redis server and "
-      "shows how a common lock recipe fails. It takes about half a minute.");
-  std::vector<std::filesystem::path> folders;
-  // The violations are the point of the demo, which only has to complete.
-  report::output demo;
-  for (const scene& s : scenes()) {
-    if (interrupts() > 0) break;
-    const report::recorded_run run = play(runs, s);
-    folders.emplace_back(std::filesystem::path(g.output.out) / run.name);
-    if (const report::row r = report::row_of(run); r.fell_short) {
-      print_message("lockmark: " + text_of(r.reasons.front()));
-      demo.obligations.leave_open(verdicts::kind::completed, r.reasons.front());
-      break;
-    }
-    demo.obligations.prove(verdicts::kind::completed, 1);
+  const std::string next = own_name(c) + " run contended --on redis://HOST:6379";
+  series_progress& progress = runs.use_progress_bar();
+  progress.set_runs_in_all(try_scenes().size());
+  std::vector<report::recorded_run> made;
+  for (const try_scene& scene : try_scenes()) {
+    if (runner::is_interrupted()) break;
+    progress.log(scene.title);
+    made.push_back(play(runs, scene));
+    progress.count_run(true);
+    const report::output so_far = try_output(made, next);
+    if (!verdicts::conclude(so_far.obligations).is_green()) break;
+    runs.publish(so_far);
   }
-  if (!folders.empty()) {
-    runs.save_report({.html = [&](const verdicts::verdict&) {
-      return report::html::page(folders, report::html::order::as_given);
-    }});
+  const report::output demo = runs.ended(try_output(made, next));
+  runs.clear_progress();
+  print_result(rendered(demo, "text", g.output.verbose));
+  if (!made.empty()) {
+    runs.save_report(demo);
+    print_result("Report: " + printable((runs.folder().path() / "report.html").string()) + "\n");
   }
-  if (!verdicts::conclude(runs.ended(demo).obligations).is_green())
-    return runs.finish_printed(demo);
-  const std::filesystem::path page = std::filesystem::path(g.output.out) / "report.html";
-  fmt::print(
-      "\n"
-      "Full report: {}\n"
-      "Next, load-test your own server, or test every Redis lock with a paused holder:\n"
-      "  {name} run contended --on redis://YOUR-HOST:6379\n"
-      "  {name} faults holder_paused --locks 'redis/*'\n",
-      page.string(), fmt::arg("name", own_name(c)));
   return runs.finish_printed(demo);
 }
 
@@ -131,6 +59,7 @@ command_action try_command(CLI::App& app, const context& c) {
   g->output.out = "runs/try";
   declare(app, "--out", g->output.out, "DIR", "folder for report.html and the run folders");
   app.add_flag("--quiet", g->output.quiet, "suppress progress messages");
+  declare_verbose(app, g->output.verbose);
   declare_metrics(app, g->metrics);
   app.footer(
       "Exit status:\n"

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/report/formats.hpp"
+#include "harness/report/hold_timeline.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
 #include "harness/verdict/run_ledger.hpp"
@@ -38,6 +39,15 @@ void add_progress(fault_cell& cell, const json& verdict) {
   add_reason(cell, progress.at("keys").at(0).at("text"));
 }
 
+void add_holders(fault_cell& cell, const json& content) {
+  constexpr std::size_t most_holders = 5;
+  if (has_span(cell.holders, span_kind::overlap)) return;
+  sheet_timeline holders = hold_timeline(content, most_holders);
+  if (!has_span(holders, span_kind::overlap) && !has_span(holders, span_kind::fault)) return;
+  holders.title = fmt::format("{} on {}, {}", cell.name, cell.topology, cell.scenario);
+  cell.holders = std::move(holders);
+}
+
 void add_run(fault_cell& cell, const json& content) {
   ++cell.runs;
   const json& verdict = content.at("verdict");
@@ -51,10 +61,12 @@ void add_run(fault_cell& cell, const json& content) {
       add_reason(cell, (is_of_probe ? "" : "could not finish: ") + why.get<std::string>());
     }
   } else if (verdict.value("valid", json()) == false && !verdict.at("reasons").empty()) {
+    cell.has_invalid_timings = true;
     add_reason(cell, fmt::format("INVALID{}: {}", complete ? " timings" : "",
                                  verdict.at("reasons").at(0).get<std::string>()));
   }
   add_progress(cell, verdict);
+  add_holders(cell, content);
   if (const json checked = verdict.value("checked", json());
       !checked.is_null() && checked.at("all") == false) {
     const json& note = checked.at("message");
@@ -79,7 +91,10 @@ void add_run(fault_cell& cell, const json& content) {
   }
   if (!content.contains("faults") || content.at("faults").empty()) return;
   for (const json& fault : content.at("faults")) {
-    cell.among_others += whole_count(fault.at("violations_among_others"));
+    const std::uint64_t among_others = whole_count(fault.at("violations_among_others"));
+    cell.among_others += among_others;
+    const bool hit_target = count_of(look(fault, {"violations"})) > among_others;
+    if (hit_target && look(fault, {"kind"}) == "pause_holder") cell.overlapped_paused_holder = true;
   }
   const json& last = content.at("faults").back();
   const json& recovery = last.at("recovery_ns");

@@ -12,6 +12,7 @@
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/read.hpp"
+#include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::report {
 
@@ -45,17 +46,23 @@ struct fault_cell {
   std::uint64_t lost_updates = 0;    // of the guarded resource, or of an optimistic lock
   verdicts::ledger obligations;
   std::vector<std::string> reasons;  // why runs were stuck, incomplete or INVALID, each once
+  bool has_invalid_timings = false;
+  bool overlapped_paused_holder = false;
+  sheet_timeline holders;  // of one run that shows an overlap, or else the fault; may be empty
 };
 
 // In the order of the runs. Throws usage_error if a run.json is incomplete.
 std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs);
+
+// The longest recovery, or "never". Empty without a fault.
+std::string recovery_text(const fault_cell& c);
 
 // "safe in 1 of 1 run; next grant 1.5 s after the fault", "violated in 2 of 3 runs; not granted
 // again": for people, with the longest recovery.
 std::string verdict_text(const fault_cell& cell);
 
 // The result of `lockmark faults`. Markdown and HTML have one matrix per backend, and a table per
-// scenario that compares the predicted and the measured recovery. A terminal gets a paragraph per
+// scenario that compares the predicted and the measured recovery. The full text has a paragraph per
 // scenario and lock. JSON, CSV and JUnit have one entry per cell. `skipped` says which scenarios
 // were not run and why. Throws usage_error if a run.json is incomplete.
 output faults_output(const std::vector<recorded_run>& runs,

@@ -86,7 +86,8 @@ TEST(fault_matrix, on_a_terminal) {
             "  redis/setnx on redis: safe in 1 of 1 run; no grant after the fault\n"
             "    predicted recovery time: 1.5 s (0 of 1 run matches, 1 ended too early to\n"
             "    check). Reason: the rest of the lease of 2 s\n"
-            "\nNOT HELD: redis/lua holder_paused on redis: 3 violations\n");
+            "\nNOT HELD: redis/lua holder_paused on redis: 3 violations\n"
+            "In total: 1 violated, 1 safe.\n");
   std::istringstream lines(faults_as("text", runs, 40));
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 40U) << line;
 }
@@ -148,6 +149,59 @@ TEST(fault_matrix, has_its_provenance_in_every_format) {
   expect_in_every_format(result, sample_origin_texts());
   EXPECT_THAT(render(result, "junit"), HasSubstr("failures=\"1\" errors=\"0\" skipped=\"1\""));
   EXPECT_THAT(render(result, "html"), HasSubstr("&lt;no&gt; lease"));
+}
+
+recorded_run paused_run(const std::string& lock) {
+  recorded_run run = run_of(lock, "holder_paused", 1, 1'500'000'000);
+  run.content["faults"][0].update(
+      {{"kind", "pause_holder"}, {"at_s", 0.5}, {"for_s", 3}, {"violations", 1}});
+  run.content["safety"].merge_patch(json::parse(R"({"guard": {"lost_updates": 2}, "holds": [
+      {"client": [0, 1], "granted_ns": [0, 2e9], "release_sent_ns": [4e9, 3e9],
+       "overlaps": [{"from_ns": 2e9, "to_ns": 3e9}]}]})"));
+  return run;
+}
+
+std::string brief_faults(const output& result) {
+  std::string text = render(result, "text", {80, {}, true});
+  EXPECT_LE(std::ranges::count(text, '\n'), 21) << text;
+  expect_lines_fit(text, 80);
+  return text;
+}
+
+TEST(fault_summary, draws_and_names_an_overlap) {
+  const output result = faults_output({paused_run("redis/lua")}, {});
+  EXPECT_THAT(
+      brief_faults(result),
+      testing::AllOf(HasSubstr("==XXX"), HasSubstr("holder paused"),
+                     testing::EndsWith("\nNOT HELD: redis/lua had two holders while one was "
+                                       "paused, and lost 2 updates.\n")));
+  EXPECT_THAT(render(result, "html"),
+              testing::AllOf(HasSubstr("<i class=fault"), HasSubstr("<i class=both")));
+}
+
+TEST(fault_summary, passes_only_a_complete_run) {
+  recorded_run run = run_of("redis/lua", "holder_killed", 0, 1);
+  EXPECT_THAT(brief_faults(faults_output({run}, {})),
+              testing::EndsWith("PASS: redis/lua had one holder at a time in holder_killed.\n"));
+  run.content["run"].update({{"complete", false}, {"status", "failed"}});
+  EXPECT_THAT(brief_faults(faults_output({run}, {})),
+              testing::AllOf(HasSubstr("not fully tested"), HasSubstr("UNDECIDED: ")));
+}
+
+TEST(fault_summary, fits_any_number_of_locks_with_the_worst_first) {
+  std::vector<recorded_run> runs{paused_run("redis/worst")};
+  for (const std::size_t count : {2, 6, 12, 13, 200}) {
+    while (runs.size() < count) {
+      runs.insert(runs.begin(), run_of("redis/" + std::to_string(runs.size()), "half_way", 0, 1));
+    }
+    output result = faults_output(runs, {"a scenario"});
+    result.obligations.leave_open(verdicts::kind::completed, "interrupted");
+    const std::string text = brief_faults(result);
+    EXPECT_LT(text.find("violated"), text.find("safe"));
+    EXPECT_THAT(text,
+                testing::AllOf(HasSubstr("1 violated, " + std::to_string(count - 1) + " safe"),
+                               HasSubstr("did not run"), HasSubstr("Incomplete: interrupted")));
+  }
 }
 
 TEST(fault_matrix, refuses_what_is_no_run) {

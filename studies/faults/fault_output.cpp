@@ -12,6 +12,7 @@
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/faults/fault_matrix.hpp"
+#include "studies/faults/fault_summary.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -31,17 +32,6 @@ std::string held_text(const fault_cell& c) {
   return not_safe_text(c);
 }
 
-// The longest of several.
-std::string recovery_text(const fault_cell& c) {
-  if (c.recoveries_ns.empty()) return "";
-  std::int64_t longest_ns = 0;
-  for (const auto& r : c.recoveries_ns) {
-    if (!r) return "never";
-    longest_ns = std::max(longest_ns, *r);
-  }
-  return duration_text(longest_ns);
-}
-
 std::string next_grant_text(const fault_cell& c) {
   const std::string recovery = recovery_text(c);
   if (recovery.empty()) return "";
@@ -58,7 +48,7 @@ tone shade_of(const fault_cell& c) {
 std::string overlaps_text(const fault_cell& c) {
   std::string text = fmt::format(
       "{} overlapped with another client's hold ({} between clients that the fault did not target)",
-      counted(c.violations - c.stale_tokens, "hold"), c.among_others);
+      counted(c.violations - c.stale_tokens, "hold"), with_separators(c.among_others));
   if (c.stale_accesses > 0) {
     text += fmt::format(". The protected resource received {}, which {}",
                         counted(c.stale_accesses, "stale write"),
@@ -136,12 +126,12 @@ void add_scenario_table(const std::vector<fault_cell>& cells, sheet_section& to)
     if (c.not_observed > 0) agreeing += fmt::format(", {} not observed", c.not_observed);
     table.rows.push_back({{c.name},
                           {c.topology},
-                          {std::to_string(c.runs)},
-                          {std::to_string(c.violated), c.violated > 0 ? tone::bad : tone::plain},
-                          {std::to_string(c.violations)},
-                          {std::to_string(c.among_others)},
-                          {std::to_string(c.lost_updates)},
-                          {std::to_string(c.stale_accesses)},
+                          {with_separators(c.runs)},
+                          {with_separators(c.violated), c.violated > 0 ? tone::bad : tone::plain},
+                          {with_separators(c.violations)},
+                          {with_separators(c.among_others)},
+                          {with_separators(c.lost_updates)},
+                          {with_separators(c.stale_accesses)},
                           {c.fenced ? "would reject stale accesses" : "no token"},
                           {recovery_text(c)},
                           {c.theory},
@@ -176,34 +166,54 @@ void add_scenario_paragraphs(const std::vector<fault_cell>& cells, sheet_section
   }
 }
 
-void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to) {
-  const auto safe = std::ranges::count_if(cells, [](const auto& c) { return c.safe == c.runs; });
-  const auto failed = std::ranges::count(cells, tone::bad, shade_of);
-  std::string text =
-      fmt::format("{} of {} combinations of lock and scenario were safe.", safe, cells.size());
-  if (failed > 0) text += fmt::format(" Violated or stuck: {}.", failed);
-  if (const auto others = std::ssize(cells) - safe - failed; others > 0) {
-    text += fmt::format(" Not fully tested: {}.", others);
+// Bounds the size of a page with hundreds of cells.
+void add_scenario_timelines(const std::vector<fault_cell>& cells, sheet_section& to) {
+  constexpr std::size_t most_spans = 2000;
+  std::size_t spans = 0;
+  for (const fault_cell& c : cells) {
+    for (const timeline_lane& lane : c.holders.lanes) spans += lane.spans.size();
+    if (spans <= most_spans) to.add_timeline(c.holders);
   }
-  to.conclusion.add({text});
+}
+
+void fill_brief(const std::vector<fault_cell>& cells, std::size_t skipped, sheet& to) {
+  add_brief_results(cells, to);
+  if (skipped > 0) {
+    to.add_section().add({"Some scenarios did not run. The report says which, and why."});
+  }
+  add_fault_answer(cells, to);
 }
 
 void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::string>& skipped,
                  sheet& to) {
+  if (to.is_brief) return fill_brief(cells, skipped.size(), to);
+  const bool is_page = to.made_for == medium::html;
   const bool is_terminal = to.made_for == medium::terminal;
   to.title = "Locks under faults";
   to.method = provenance_lines(combined(distinct(cells, &fault_cell::origin)));
-  if (to.made_for == medium::html) add_fault_summary(cells, to);
+  add_fault_answer(cells, to);
+  if (to.made_for != medium::markdown) add_worst_timeline(cells, to);
   if (!is_terminal) {
     sheet_section& matrices = to.add_section();
     for (const std::string& backend : distinct(cells, backend_name)) {
       matrices.add_table(matrix_table(cells, backend));
     }
+    if (is_page) {
+      matrices.add(
+          {"Each cell has the result and the recovery: the time from the fault to the next "
+           "grant. Timelines omit holds that began before the measurement, except around a "
+           "violation.",
+           text_role::note});
+    }
   }
   for (const std::string& scenario : distinct(cells, &fault_cell::scenario)) {
     std::vector<fault_cell> its = cells;
     std::erase_if(its, [&](const fault_cell& c) { return c.scenario != scenario; });
-    (is_terminal ? add_scenario_paragraphs : add_scenario_table)(its, to.add_section(scenario));
+    const bool is_folded = is_page && cells.size() > 1;
+    sheet_section& details =
+        to.add_section(is_page ? "Details of " + scenario : scenario, is_folded);
+    (is_terminal ? add_scenario_paragraphs : add_scenario_table)(its, details);
+    if (is_folded) add_scenario_timelines(its, details);
   }
   to.add_section("Skipped scenarios").add_all(skipped, text_role::item);
 }
@@ -249,6 +259,16 @@ test_case case_of_cell(const fault_cell& cell) {
 }
 
 }  // namespace
+
+std::string recovery_text(const fault_cell& c) {
+  if (c.recoveries_ns.empty()) return "";
+  std::int64_t longest_ns = 0;
+  for (const auto& r : c.recoveries_ns) {
+    if (!r) return "never";
+    longest_ns = std::max(longest_ns, *r);
+  }
+  return duration_text(longest_ns);
+}
 
 std::string verdict_text(const fault_cell& cell) {
   std::string text = held_text(cell);

@@ -100,16 +100,23 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
   check_lock_patterns(c.known, g.locks);
   runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
-  for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));
+  if (trials.empty() || !is_brief(stderr, g.output.verbose)) {
+    for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));
+  }
   check_trials(g, trials, runs);
+  series_progress& progress = runs.use_progress_bar();
+  progress.set_runs_in_all(trials.size());
   std::vector<report::recorded_run> made;
   for (const fault_trial& t : trials) {
     if (runner::is_interrupted()) break;
-    auto run = runs.run_isolated(t.plan, t.target, t.query);
+    auto run = runs.resumed(t.plan);
+    const bool is_new = !run;
+    if (is_new) run = runs.run_isolated(t.plan, t.target, t.query);
+    progress.count_run(is_new && run);
     if (!run) continue;
     made.push_back(std::move(*run));
     const report::fault_cell cell = report::fault_cells({made.back()}).front();
-    runs.say(fmt::format("{}: {}", printable(t.plan.row), report::verdict_text(cell)));
+    runs.log(fmt::format("{}: {}", printable(t.plan.row), report::verdict_text(cell)));
     if (runs.is_time_to_save()) save_matrix(made, skipped, false, runs);
   }
   const report::output result = save_matrix(made, skipped, true, runs);

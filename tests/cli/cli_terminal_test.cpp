@@ -144,7 +144,7 @@ TEST_F(progress, is_coloured) {
 
 TEST_F(progress, ends_with_a_coloured_verdict) {
   const terminal t(dir_, 80, job("200ms", "--set lock=faulty/lock --set options.two_holders=2"));
-  ASSERT_TRUE(t.shows(HasSubstr("run folder: "))) << t.screen();
+  ASSERT_TRUE(t.shows(HasSubstr("Report: "))) << t.screen();
   EXPECT_THAT(t.screen(true), HasSubstr("\033[31mNOT HELD"));
   EXPECT_THAT(t.screen(), Not(HasSubstr(" left ")));  // the line is gone
 }
@@ -170,7 +170,7 @@ TEST_F(progress, names_a_silent_server) {
 TEST_F(progress, has_no_colour_where_nobody_wants_it) {
   const std::string twice = fmt::format("export NO_COLOR=1; {}; {}", job("200ms"), job("20s"));
   const terminal t(dir_, 80, twice);
-  ASSERT_TRUE(t.shows(AllOf(HasSubstr("run folder: "), HasSubstr("[#")))) << t.screen();
+  ASSERT_TRUE(t.shows(AllOf(HasSubstr("Report: "), HasSubstr("[#")))) << t.screen();
   EXPECT_THAT(t.screen(true), AllOf(HasSubstr("exclusion"), Not(HasSubstr("\033[3"))));
 }
 
@@ -192,11 +192,11 @@ TEST_F(progress, ends_with_a_short_summary_unless_verbose) {
   ASSERT_TRUE(t.shows(HasSubstr("harness "))) << t.screen();
   const std::string all = t.screen(true);
   const std::string brief = all.substr(0, all.find("\nfirst\n"));
-  EXPECT_THAT(
-      brief, AllOf(HasSubstr("\n  throughput  "), HasSubstr("\n  success     "),
-                   HasSubstr("\n  latency     p50 "), HasSubstr("█"), HasSubstr("\n  bottleneck  "),
-                   HasSubstr("\n  exclusion   "), HasSubstr("  measurement "),
-                   HasSubstr(" report --verbose "), Not(HasSubstr("hand-off "))));
+  EXPECT_THAT(brief, AllOf(HasSubstr("\n  TPS  "), HasSubstr("\n  success rate  "),
+                           HasSubstr("\n  latency       p50 "), HasSubstr("█"),
+                           HasSubstr("\n  bottleneck  "), HasSubstr("\n  exclusion   "),
+                           HasSubstr("  measurement "), HasSubstr(" report --verbose "),
+                           Not(HasSubstr("hand-off "))));
 }
 
 TEST_F(progress, of_a_table_is_one_bar) {

@@ -67,8 +67,8 @@ TEST_F(runs, name_two_holders) {
   EXPECT_THAT(e.out, HasSubstr("NOT HELD"));
   EXPECT_THAT(e.out, testing::ContainsRegex(
                          "key [^ ]+: instance [0-9]+ client [0-9]+ held it from "
-                         "[-0-9.]+ to [-0-9.]+ ms, instance [0-9]+ client [0-9]+ held it from "
-                         "[-0-9.]+ to [-0-9.]+ ms"));
+                         "[0-9.]+ to [0-9.]+ ms, instance [0-9]+ client [0-9]+ held it from "
+                         "[0-9.]+ to [0-9.]+ ms"));
 }
 
 // The rows of a HistogramLogProcessor's -csv output: the sixth column is the count so far.

@@ -58,13 +58,11 @@ TEST_F(runs_with_faults, are_shown_on_a_tour) {
   EXPECT_EQ(e.status, 0) << e.err;
   const std::size_t second = e.out.find("\n2. "), third = e.out.find("\n3. ");
   ASSERT_NE(third, e.out.npos) << e.out;
-  EXPECT_THAT(e.out.substr(0, second),
-              AllOf(HasSubstr("X: two clients held the lock at once"), HasSubstr("NOT HELD")));
-  EXPECT_THAT(e.out.substr(second, third - second),
-              HasSubstr("X: two clients held the lock at once"));
+  EXPECT_THAT(e.out.substr(0, second), AllOf(HasSubstr("X two holders"), HasSubstr("NOT HELD")));
+  EXPECT_THAT(e.out.substr(second, third - second), HasSubstr("X two holders"));
   EXPECT_THAT(e.out.substr(third),
-              AllOf(HasSubstr("held: "), HasSubstr("Only one client held the lock at a time.")));
-  EXPECT_THAT(read_text(dir_ / "tour" / "report.html"), HasSubstr("redis/lua"));
+              AllOf(HasSubstr("\nheld\n"), HasSubstr("Only one client held the lock at a time.")));
+  EXPECT_THAT(read_text(dir_ / "tour" / "report.html"), HasSubstr("<i class=both"));
 }
 
 // The mark is at the time of the fault, the longest gap covers it, and the run ends well although

@@ -24,6 +24,7 @@ SEEN = """JSON.stringify(document.readyState !== 'complete' ? null : {
   circles: document.querySelectorAll('svg circle').length,
   open: document.querySelectorAll('details[open]').length,
   top: scrollY,
+  progress: document.querySelector('progress')?.position,
 })"""
 BRIEF = ("--set", "floor=0s", "--set", "warmup=100ms")
 
@@ -114,11 +115,12 @@ class Quick(Watching):
         first = tab.until(lambda page: page["points"] and page["latencies"])
         self.assertIn("doubtful", first["live"])
         self.assertIn(name, first["text"])
+        self.assertGreaterEqual(first["progress"], 0)
         moved = tab.until(lambda page: page["open"] == 1 and page["top"] == 60,
                           then="document.querySelector('details').open = true; scrollTo(0, 60)")
         tab.until(lambda page: page["points"] > moved["points"]
                   and page["open"] == 1 and page["top"] == 60)
-        self.assertIn("Acquire p99", self.interrupt(process, tab)["text"])
+        self.assertIn("p99 latency", self.interrupt(process, tab)["text"])
 
     def test_table_rows_fill_in(self):
         process, tab = self.watch("table", "--on", "memory:", "--locks", "memory/lock,memory/try_lock",

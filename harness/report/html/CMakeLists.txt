@@ -15,14 +15,14 @@ add_custom_command(
 
 lockmark_library(lm_report_html OPTIMIZE Og
   SOURCES bar_charts.cpp chart_sheet.cpp course.cpp course_charts.cpp curve.cpp
-    hold_lanes.cpp live_page.cpp look.cpp overview_data.cpp page.cpp run_data.cpp subject.cpp
+    live_page.cpp look.cpp overview_data.cpp page.cpp run_data.cpp subject.cpp
     wait_picture.cpp
   USES lm_report lm_stats fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_generated(lm_report_html assets ${lm_report_assets})
 lockmark_templates(lm_report_html lockmark::report::html)
 
 lockmark_test(report_html_test
-  SOURCES course_test.cpp hold_lanes_test.cpp page_test.cpp testing/sample_runs.cpp
+  SOURCES course_test.cpp page_test.cpp testing/sample_runs.cpp
     template_test.cpp
   USES lm_sample_result lm_report_html lm_run LABELS unit)
 # Starts Chromium, headless and offline, through browser.py.

@@ -6,6 +6,7 @@
 #include <functional>
 #include <numeric>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/html/charts.hpp"
 #include "harness/report/text.hpp"
 
@@ -104,13 +105,13 @@ json outcome_chart(const subject& s, chart_sheet& sheet) {
     if (n == 0 && e > 0) continue;
     const double share = static_cast<double>(n) / static_cast<double>(attempts);
     rows.push_back(
-        numbers_row(std::string(endings[e].words), {std::to_string(n), share_text(share)}));
+        numbers_row(std::string(endings[e].words), {with_separators(n), share_text(share)}));
     if (n > 0) bars.push_back({label_of(endings[e]), static_cast<double>(n), ""});
   }
   for (const ending& b : besides) {
     const std::uint64_t n = count_of(s.at({"counts", b.key.data()}));
     if (n == 0) continue;
-    rows.push_back(numbers_row(std::string(b.words), {std::to_string(n), "-"}));
+    rows.push_back(numbers_row(std::string(b.words), {with_separators(n), "-"}));
     if (b.key == "dropped") bars.push_back({label_of(b), static_cast<double>(n), ""});
   }
   return sheet.place({{"id", s.id + "-outcomes"}, {"rows", rows}},
@@ -127,8 +128,8 @@ json share_chart(const subject& s, chart_sheet& sheet) {
   for (const share_group& g : groups_of(grants)) {
     labels.push_back(g.name);
     values.push_back(rounded(100 * g.grants_each / sum));
-    rows.push_back(numbers_row(
-        g.name, {fmt::format("{:.0f}", g.grants_each), share_text(g.grants_each / sum)}));
+    rows.push_back(numbers_row(g.name, {with_separators(fmt::format("{:.0f}", g.grants_each)),
+                                        share_text(g.grants_each / sum)}));
   }
   const double even = 100 / static_cast<double>(grants.size());
   return sheet.place(

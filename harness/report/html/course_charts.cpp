@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/html/charts.hpp"
 #include "harness/report/text.hpp"
 
@@ -94,11 +95,11 @@ json heat_chart(const subject& s, chart_sheet& sheet) {
     columns.push_back(heat_column(m));
     const std::uint64_t without = counted ? s.stretches[i].not_granted() : 0;
     failed.push_back(without);
-    std::vector<std::string> cells{std::to_string(m.granted)};
+    std::vector<std::string> cells{with_separators(m.granted)};
     for (const std::int64_t ns : {m.p50_ns, m.p90_ns, m.p99_ns, m.max_ns}) {
       cells.push_back(m.granted > 0 ? time_text(time_value{ns, false}, s.in_table.bound) : "-");
     }
-    cells.push_back(counted ? std::to_string(without) : "-");
+    cells.push_back(counted ? with_separators(without) : "-");
     rows.push_back(numbers_row(span_text(s, i), std::move(cells)));
   }
   if (!some) return {};

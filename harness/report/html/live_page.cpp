@@ -56,7 +56,7 @@ json live_chart(const char* id, bool is_latency, std::initializer_list<live_seri
                       {"is_latency", is_latency},
                       {"edges", edges_of(stretches)},
                       {"series", series},
-                      {"axis", is_latency ? "response time" : "attempts per second"},
+                      {"axis", is_latency ? "latency" : "attempts per second"},
                       {"marks", json::array()}});
 }
 

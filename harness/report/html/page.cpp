@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "harness/report/escape.hpp"
+#include "harness/report/hold_timeline.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/html/template.hpp"
+#include "harness/report/run_numbers.hpp"
 #include "harness/report/sheet/shell.hpp"
 
 namespace lockmark::report::html {
@@ -55,11 +57,22 @@ std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
   return lines;
 }
 
+// A run that is not shown in full has a timeline only for an overlap.
+std::string run_markup(const subject& s, const json& data) {
+  constexpr std::size_t most_holders = 8;
+  sheet_timeline holders = hold_timeline(s.run.content, most_holders);
+  sheet_section picture;
+  if (is_true(data.at("full")) || has_span(holders, span_kind::overlap)) {
+    picture.add_timeline(std::move(holders));
+  }
+  return filled("run", data) + section_html(picture) + filled("run_details", data);
+}
+
 }  // namespace
 
-std::string page(const std::vector<fs::path>& runs, order in) {
+std::string page(const std::vector<fs::path>& runs) {
   std::vector<subject> subjects = read_all(runs);
-  if (in == order::ranked) rank(subjects);
+  rank(subjects);
   name_apart(subjects);
   chart_sheet sheet;
   html_page shell;
@@ -67,7 +80,7 @@ std::string page(const std::vector<fs::path>& runs, order in) {
     const json data = run_data(subjects[0], true, sheet);
     shell.title = data.at("title");
     shell.header = filled("about", data);
-    shell.main = filled("run", data);
+    shell.main = "<nav></nav>\n" + run_markup(subjects[0], data);
   } else {
     json each = json::array();
     const bool in_full = subjects.size() <= most_in_full;
@@ -76,6 +89,10 @@ std::string page(const std::vector<fs::path>& runs, order in) {
     data["runs"] = std::move(each);
     shell.title = fmt::format("{} runs", subjects.size());
     shell.main = filled("overview", data);
+    for (std::size_t i = 0; i < subjects.size(); ++i) {
+      const json& run = data["runs"][i];
+      shell.main += filled("open_run", run) + run_markup(subjects[i], run) + "</details>\n";
+    }
   }
   json scripts{{"chart_data", sheet.data()}};
   for (const auto& [name, text] : assets) scripts[std::string(name)] = text;
@@ -86,7 +103,7 @@ std::string page(const std::vector<fs::path>& runs, order in) {
 }
 
 std::string filled(std::string_view name, const json& data) {
-  return templates::filled({templates, markup_text, formatted}, name, data);
+  return templates::filled({templates, markup_text, formatted_for_run}, name, data);
 }
 
 }  // namespace lockmark::report::html

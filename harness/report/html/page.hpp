@@ -5,17 +5,14 @@
 // only; the page for an hour's run is as long as for a minute's.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 namespace lockmark::report::html {
 
-enum class order : std::uint8_t { as_given, ranked };
-
 // `runs`: at least one run folder or its run.json. Throws usage_error if a run.json cannot be read;
 // the page says what else is missing.
-std::string page(const std::vector<std::filesystem::path>& runs, order in = order::ranked);
+std::string page(const std::vector<std::filesystem::path>& runs);
 
 }  // namespace lockmark::report::html

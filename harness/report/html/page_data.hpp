@@ -13,10 +13,6 @@ namespace lockmark::report::html {
 // `full`: with charts, whose data go to the sheet, and provenance.
 json run_data(const subject& s, bool full, chart_sheet& sheet);
 
-// Who held a key when, a picture for each log of holds in run.json; unless `all`, only where two
-// held it at once.
-json hold_lanes(const subject& s, bool all);
-
 // The wait profile; false for a run that has none.
 json wait_picture(const subject& s);
 

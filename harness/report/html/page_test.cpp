@@ -100,29 +100,33 @@ TEST_F(pages, of_one_run_have_every_section_and_the_verdict_first) {
   expect_sound(text);
   const std::string visible = visible_part(text);
   EXPECT_THAT(between(visible, "<h2>", "</h2>"),
-              ElementsAre("Results", "Latency", "Over time", "Outcomes", "Hand-off", "Fairness",
-                          "Cost", "Safety", "Load generator", "Provenance"));
+              ElementsAre("Results", "Latency", "Over time", "Outcomes", "Percentiles", "Hand-off",
+                          "Fairness", "Cost", "Safety", "Load generator", "Provenance"));
   EXPECT_THAT(between(visible, "<h3>", "</h3>"),
               ElementsAre("Latency by percentile", "Faults and other events", "Latency over time",
-                          "Throughput over time", "Attempts by outcome", "Share of each client",
+                          "TPS over time", "Attempts by outcome", "Share of each client",
                           "Cost per acquire"));
+  EXPECT_EQ(times(visible, "<details class=part>"), 8U);
+  EXPECT_EQ(times(visible, "<nav>"), 1U);
   EXPECT_LT(visible.find("The lock held"), visible.find("<h2>"));
-  EXPECT_THAT(visible, AllOf(HasSubstr("No violation in 5000 contended requests. The violation "
-                                       "rate is below 1 in 1666, with 95 % confidence"),
-                             HasSubstr("980/s"), HasSubstr("95.0 %"), HasSubstr("&gt; 1.0 s"),
-                             HasSubstr("The master was killed."), HasSubstr("20260131t090507a1"),
-                             HasSubstr("server.appendfsync"), HasSubstr("redis://user:***@")));
+  EXPECT_THAT(visible,
+              AllOf(HasSubstr("No violation in 5,000 contended requests. The violation "
+                              "rate is below 1 in 1,666, with 95 % confidence"),
+                    HasSubstr("TPS</dt><dd>980<"), HasSubstr("95.0 %"), HasSubstr("&gt; 1.0 s"),
+                    HasSubstr("The master was killed."), HasSubstr("20260131t090507a1"),
+                    HasSubstr("server.appendfsync"), HasSubstr("redis://user:***@")));
 }
 
 TEST_F(pages, show_two_holders_before_anything_else) {
   const std::string text = visible_part(of(folders_.whole("first", violated_run())));
   EXPECT_LT(text.find("THE LOCK DID NOT HOLD"), text.find("<h2>"));
   EXPECT_THAT(text, Not(HasSubstr("The lock held")));
-  EXPECT_THAT(text, AllOf(HasSubstr("Holders of key 0 over time"), HasSubstr("(overlaps: 1)")));
+  EXPECT_THAT(text, AllOf(HasSubstr("Holders of key 0 around the first violation"),
+                          HasSubstr("<i class=both")));
   EXPECT_THAT(text, AllOf(HasSubstr("Violations: 7"), HasSubstr("two holders for 20.000 ms"),
-                          HasSubstr("instance 0 client 1: 100.000 to 140.000 ms, token 41"),
-                          HasSubstr("instance 1 client 2: 120.000 to 155.000 ms, token 42"),
-                          HasSubstr("left:36.36%;width:63.64%")));
+                          HasSubstr("instance 0 client 1: 0.000 to 40.000 ms, token 41"),
+                          HasSubstr("instance 1 client 2: 20.000 to 55.000 ms, token 42"),
+                          HasSubstr("left:36.364%;width:63.636%")));
   EXPECT_THAT(text, HasSubstr("No faults were injected."));
 }
 
@@ -237,7 +241,7 @@ TEST_F(pages, of_several_runs_compare_them) {
   EXPECT_EQ(data["s0-fairness"]["most"], 1);
 }
 
-// The fastest first, or as given; folders may have equal names.
+// The fastest first; folders may have equal names.
 TEST_F(pages, rank_runs_as_tables_do) {
   run::sample_run slow, fast;
   slow.r.found.grants = 100;
@@ -248,7 +252,6 @@ TEST_F(pages, rank_runs_as_tables_do) {
     return between(visible_part(text), "\">redis/lua on ", "</a>");
   };
   EXPECT_THAT(places(page(given)), ElementsAre("fast", "slow"));
-  EXPECT_THAT(places(page(given, order::as_given)), ElementsAre("slow", "fast"));
 }
 
 // Two runs of one lock get labels that differ.
@@ -289,7 +292,7 @@ TEST_F(pages, of_older_runs_leave_out_what_they_lack) {
   expect_sound(text);
   EXPECT_FALSE(data_of(text).contains("r0-shares"));
   EXPECT_THAT(visible_part(text), AllOf(Not(HasSubstr("Faults and other events")),
-                                        Not(HasSubstr("Longest gap")), HasSubstr("300 to 315")));
+                                        Not(HasSubstr("longest gap")), HasSubstr("300 to 315")));
 }
 
 // run.json alone makes a report; it says what is missing.

@@ -33,7 +33,16 @@
   };
   const drawAgain = () => [...drawn.keys()].forEach(draw);
 
-  // A link to a run opens it.
+  // The page of a single run links to each of its sections.
+  const fillNavigation = (nav) => {
+    for (const heading of document.querySelectorAll('h2')) {
+      const section = heading.closest('section, details');
+      section.id = heading.textContent.toLowerCase().replaceAll(' ', '-');
+      nav.append(report.element('a', { href: `#${section.id}` }, heading.textContent));
+    }
+  };
+
+  // A link to a run or to a folded section opens it.
   const openTarget = () => {
     const target = document.getElementById(location.hash.slice(1));
     if (!(target instanceof HTMLDetailsElement)) return;
@@ -42,7 +51,7 @@
   };
 
   // Paper is white, and has nothing to click on. The charts' numbers stay folded.
-  const closedForPaper = () => [...document.querySelectorAll('details.run:not([open])')];
+  const closedForPaper = () => [...document.querySelectorAll('details:not(.numbers, [open])')];
   let opened = [];
   window.addEventListener('beforeprint', () => {
     opened = closedForPaper();
@@ -64,6 +73,7 @@
   document.addEventListener('toggle', drawNew, true);
   window.addEventListener('hashchange', openTarget);
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', drawAgain);
+  document.querySelectorAll('nav').forEach(fillNavigation);
   openTarget();
   drawNew();
 })();

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/load_text.hpp"
+#include "harness/report/run_numbers.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/sheet/shell.hpp"
 #include "harness/report/verdict_view.hpp"
@@ -91,12 +93,13 @@ void add_verdict(const subject& s, json& data) {
   data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
-  data["fewer_than"] = rare ? fmt::format("{:.0f}", std::floor(1 / below)) : "";
+  data["fewer_than"] = rare ? with_separators(fmt::format("{:.0f}", std::floor(1 / below))) : "";
   const bool is_doubtful = r.bound || r.stuck() || r.unexpected_errors;
   const tone trust = !r.valid       ? tone::bad
                      : is_doubtful  ? tone::doubtful
                      : v.is_green() ? tone_of(v)
                                     : tone::plain;
+  data["suffices_for_limits"] = r.only_noise && v.is() == verdicts::grade::qualified;
   data["trust"] = box_class(trust);
   data["shade_of_figures"] = word_class(trust);
   data["figures_are"][!r.complete           ? "incomplete"
@@ -115,7 +118,7 @@ void add_figures(const subject& s, json& data) {
     const quantile found = quantile_of(s, "response", q);
     return {{"text", found.text}, {"interval", found.interval}};
   };
-  data["throughput"] = cell_of(r, "tps") + (r["tps"].value ? "/s" : "");
+  data["tps"] = cell_of(r, "tps");
   data["success"] = cell_of(r, "success_rate");
   data["attempts"] = r.samples();
   data["p50"] = entry(0.5);
@@ -125,7 +128,7 @@ void add_figures(const subject& s, json& data) {
   for (const figure& f : figures()) {
     if (!f.tile.title.empty()) {
       data["tiles"].push_back(
-          {{"head", f.tile.title}, {"text", cell_of(r, f.name)}, {"note", f.tile.note}});
+          {{"head", metric_label(f)}, {"text", cell_of(r, f.name)}, {"note", f.tile.note}});
     }
     if (f.column.head.empty()) continue;
     // Beside other runs; a quantile with its interval below it in small type.
@@ -135,26 +138,21 @@ void add_figures(const subject& s, json& data) {
   }
 }
 
-// Two holds at once, as bars on one scale from the first grant (0 %) to the last release (100 %).
+// The times of both holds count from the first grant.
 json example(const json& violation) {
+  const double origin_ns = real_of(look(violation, {"first", "granted_ns"}));
   json holds = json::array();
-  double from = 0, to = 0;
   for (const char* key : {"first", "second"}) {
     json hold = look(violation, {key});
-    const double begin = real_of(look(hold, {"granted_ns"}));
-    const double end = real_of(look(hold, {"release_sent_ns"}));
-    from = holds.empty() ? begin : std::min(from, begin);
-    to = holds.empty() ? end : std::max(to, end);
-    holds.push_back(hold.is_object() ? std::move(hold) : json::object());
+    if (!hold.is_object()) hold = json::object();
+    for (const char* end : {"granted_ns", "release_sent_ns"}) {
+      hold[end] = real_of(look(hold, {end})) - origin_ns;
+    }
+    holds.push_back(std::move(hold));
   }
-  const double whole = std::max(to - from, 1.0);
-  for (json& hold : holds) {
-    const double begin = real_of(look(hold, {"granted_ns"}));
-    const double length = real_of(look(hold, {"release_sent_ns"})) - begin;
-    hold["left"] = fmt::format("{:.2f}", 100 * (begin - from) / whole);
-    hold["width"] = fmt::format("{:.2f}", std::max(100 * length / whole, 0.5));
-  }
+  const double at_s = real_of(look(violation, {"second", "granted_ns"})) / 1e9;
   return {{"key", shown(look(violation, {"key"}))},
+          {"when", at_s < 0 ? "warm-up" : fmt::format("{:.3f} s", at_s)},
           {"overlap_ns", look(violation, {"overlap_ns"})},
           {"certain", is_true(look(violation, {"certain"}))},
           {"holds", std::move(holds)}};
@@ -190,8 +188,9 @@ json server_counters(const subject& s) {
   if (!server.is_object()) return rows;
   for (const auto& [name, n] : server.items()) {
     if (real_of(n) == 0) continue;
-    rows.push_back(numbers_row(
-        name, {shown(n), grants > 0 ? fmt::format("{:.3f}", real_of(n) / grants) : "-"}));
+    rows.push_back(
+        numbers_row(name, {with_grouped_numbers(shown(n)),
+                           grants > 0 ? fmt::format("{:.3f}", real_of(n) / grants) : "-"}));
   }
   return rows;
 }
@@ -241,11 +240,11 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s, data);
-  data["lanes"] = hold_lanes(s, full);
   if (!full) return data;
   data["wait_picture"] = wait_picture(s);
   add_charts(s, sheet, data);
   data["counters"] = server_counters(s);
+  data["floor"] = with_separators(shown_number(s.at({"harness", "floor", "cycles_per_s"}), 0));
   data["harness_times"] = {{"bound", false}, {"median_bound", false}};
   data["facts"] = json::array();
   add_facts("", s.at({"run"}), data["facts"]);

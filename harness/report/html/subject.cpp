@@ -37,19 +37,20 @@ std::vector<double> even_edges(double window_s, std::size_t stretches) {
 }
 
 // Response or service of all attempts: from the log, else the few quantiles of run.json.
-curve acquire_curve(const subject& s, const char* which, const stats::histogram& granted) {
+curve acquire_curve(const subject& s, const char* which, const char* name,
+                    const stats::histogram& granted) {
   const bool bound = s.in_table.bound;
   if (granted.empty()) {
-    return curve_of_summary(which, s.at({"quantiles", which, "quantiles"}), bound);
+    return curve_of_summary(name, s.at({"quantiles", which, "quantiles"}), bound);
   }
   const auto wait_ns = static_cast<std::int64_t>(count_of(s.at({"run", "wait_ns"})));
-  return curve_of(which, {granted, s.not_granted(), wait_ns}, bound);
+  return curve_of(name, {granted, s.not_granted(), wait_ns}, bound);
 }
 
 // The histograms are large and end here: a page may have hundreds of runs.
 void keep(latency found, subject& s) {
-  s.response = acquire_curve(s, "response", found.response);
-  s.service = acquire_curve(s, "service", found.service);
+  s.response = acquire_curve(s, "response", "latency", found.response);
+  s.service = acquire_curve(s, "service", "service time", found.service);
   s.timer_lag = curve_of("load generator timer lag", {found.timer_lag, 0, 0}, false);
   s.moments = std::move(found.moments);
 }
@@ -59,7 +60,7 @@ void read_timeline_of(const fs::path& folder, std::size_t stretches, subject& s)
   std::ifstream timeline = open_in(folder, "timeline.jsonl");
   if (timeline) s.stretches = joined(read_timeline(timeline, damage), stretches);
   if (!timeline.is_open())
-    s.notes.push_back("timeline.jsonl is missing, so throughput over time is not shown.");
+    s.notes.push_back("timeline.jsonl is missing, so TPS over time is not shown.");
   if (!damage.empty()) s.notes.push_back(fmt::format("timeline.jsonl is damaged: {}.", damage));
   s.edges_s = edges_of(s.stretches);
   if (s.edges_s.empty()) s.edges_s = even_edges(real_of(s.at({"run", "window_s"})), stretches);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/wait_text.hpp"
 
@@ -58,8 +59,8 @@ class attempt_timeline {
     return {{"key", shown(look(attempt_, {"key"}))},
             {"granted", is_true(look(attempt_, {"granted"}))},
             {"took", shown_time(static_cast<std::int64_t>(std::min(to_ns_ - from_ns_, 1e18)))},
-            {"other_grants", std::to_string(grants)},
-            {"last_shown", grants > holds ? json(std::to_string(holds)) : json(false)},
+            {"other_grants", with_separators(grants)},
+            {"last_shown", grants > holds ? json(with_separators(holds)) : json(false)},
             {"lanes", lanes_}};
   }
 
