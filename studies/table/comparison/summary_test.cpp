@@ -73,6 +73,14 @@ TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
             HasSubstr("PASS with reservations: all 10 locks held.\nThis machine was busy")));
 }
 
+TEST(brief_table, does_not_rank_an_exact_result_above_a_bound) {
+  comparison c = ten_locks();
+  row& hot_key = c.rows[8];
+  hot_key.bound = true;
+  hot_key.reasons = {message("steal", {"9", "2"})};
+  EXPECT_THAT(one_screen(c), HasSubstr("hot key: etcd/mutex, but redis/lua may be faster."));
+}
+
 TEST(brief_table, keeps_the_row_of_a_violation_in_every_layout) {
   for (const layout shape : every_layout) {
     comparison c = ten_locks(shape);

@@ -57,6 +57,12 @@ row_refs level_with(const row* best, row_refs rows, const figure& f) {
   return rows;
 }
 
+// The best row that is only a bound, if the leader is exact and so looks like a certain winner.
+const row* unresolved_rival(const row_refs& sorted, const figure& f) {
+  const auto found = std::ranges::find_if(sorted, [&f](const row* r) { return r->is_bound(f); });
+  return found == sorted.begin() || found == sorted.end() ? nullptr : *found;
+}
+
 }  // namespace
 
 layout_parts parts_for(const sheet& s) {
@@ -301,6 +307,9 @@ void findings::add_winner(const row_refs& rows, std::string_view metric, const m
     if (!level.empty()) text = text_of({"short_tie", {std::to_string(level.size() + 1)}}, in_);
     text = text_of({is_second ? "short_then" : "short_with_class", {label(sorted.front()), text}},
                    in_);
+  }
+  if (const row* const rival = unresolved_rival(sorted, f)) {
+    text = text_of({"table_may_be_faster", {text, name(*rival)}}, in_);
   }
   to.answers.push_back(sentence_of({"closing_in", {text_of(subject, in_), text}}, in_));
 }
