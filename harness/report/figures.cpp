@@ -334,7 +334,7 @@ bool is_also_named(const figure& f, const std::string& folded) {
     return true;
   }
   return folded == name || folded == folded_name(f.gate.name) ||
-         folded == folded_name(f.column.head) || folded == folded_name(f.column.narrow);
+         folded == folded_name(f.column.head) || folded == folded_name(f.column.alias);
 }
 
 }  // namespace

@@ -42,9 +42,9 @@ struct figure {
   // Its column in tables for people; no column if `head` is empty.
   struct {
     std::string_view head{}, chinese{};
-    std::string_view narrow{};  // for a terminal, in English; empty: the head
-    int keep = 0;               // columns with lower values are dropped first if width is short
-    bool if_known = false;      // no column unless some row has a value
+    std::string_view alias{};  // a shorter name that options accept too
+    int keep = 0;              // columns with lower values are dropped first if width is short
+    bool if_known = false;     // no column unless some row has a value
   } column{};
   bool of_verdict = false;  // its column is next to the verdict; above 0 is an alarm
 

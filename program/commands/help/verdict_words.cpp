@@ -10,17 +10,19 @@ constexpr std::string_view about_exclusion = "Mutual exclusion";
 constexpr std::string_view about_validity = "The measurement";
 constexpr std::string_view about_gate = "gate";
 constexpr std::string_view about_capacity = "capacity";
+constexpr std::string_view about_step = "A capacity step";
+constexpr std::string_view about_tables = "Two tables";
 constexpr std::string_view about_audit = "A case of audit";
 constexpr std::string_view about_claims = "claims";
 constexpr std::string_view about_doctor = "A check of doctor";
 
 constexpr auto all_verdict_words = std::to_array<verdict_word>({
-    {about_overall, "PASS,PASSED,passes",
+    {about_overall, "PASS,PASSED",
      "Everything that you asked for was measured and met. Exit status 0."},
-    {about_overall, "PASS with reservations,reservations,qualified",
+    {about_overall, "PASS with reservations,safe with reservations,reservations,qualified",
      "Nothing failed, but the result has a caveat, such as a busy machine or a few errors. Read "
      "the reason before you rely on it. Exit status 0."},
-    {about_overall, "FAILED,fails",
+    {about_overall, "FAILED,unmet limit",
      "A --require or --fail limit was missed, or an audit found a bug. Exit status 1."},
     {about_overall, "ERROR",
      "lockmark could not finish, for example because a server was unreachable, or capacity found "
@@ -37,6 +39,9 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_exclusion, "STUCK",
      "Nobody held a key, but it could not be acquired, even after its lease or session should have "
      "expired. Exit status 1."},
+    {about_exclusion, "stuck as expected",
+     "A key stayed locked after a fault, as it must with a lock that never expires. The exit "
+     "status does not change."},
     {about_exclusion, "not tested,not fully tested",
      "The run could not have revealed a violation, usually because no two clients wanted the same "
      "key. Use a job such as contended."},
@@ -54,6 +59,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "only cause and a run meets all its limits."},
     {about_validity, "INCOMPLETE",
      "The run ended early, and its results cover only the time until then."},
+    {about_validity, "not measured,pending", "The run could not start, or is still to come."},
     {about_gate, "PASS",
      "No metric of the candidate is worse than its tolerance allows. --verbose shows which "
      "slowdowns the gate could have missed."},
@@ -66,6 +72,8 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_gate, "INCONCLUSIVE",
      "The measurements neither show nor rule out a regression. Use a quieter machine, a longer "
      "--block or a larger --tolerate. Exit status 3."},
+    {about_gate, "stopped early",
+     "Another metric decided the gate before this one could be judged."},
     {about_capacity, "YES", "The lock sustains the wanted rate within the latency objective."},
     {about_capacity, "NO",
      "The lock does not sustain the wanted rate as it was tested. The answer says what to change. "
@@ -73,6 +81,12 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_capacity, "UNKNOWN,INCONCLUSIVE",
      "The search could not tell, for example because the load generator was the bottleneck. The "
      "answer gives the reason. Exit status 3 with --require."},
+    {about_step, "passes", "The latency objective was met at this step's rate."},
+    {about_step, "fails", "The objective was missed, or the lock did not keep up with the rate."},
+    {about_step, "undecided", "The step had too few attempts, or was too close to the objective."},
+    {about_tables, "better", "The second table is better by more than its runs vary."},
+    {about_tables, "worse",
+     "The second table is worse by more than its runs vary. Confirm it with lockmark gate."},
     {about_audit, "PASS", "The case took place as planned, and the client broke no rule."},
     {about_audit, "FAIL,accepted",
      "The client has a bug, and the case's trace shows it. Exit status 1, unless the --accept file "

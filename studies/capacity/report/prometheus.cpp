@@ -36,10 +36,10 @@ void add_steps(const json& steps, const char* search, double quantile, family_bu
     out.gauge("lockmark_capacity_step_granted_per_second", "Grants per second in a search step.");
     out.add(own, report::real_of(look(step, {"granted_per_s"})));
     out.gauge("lockmark_capacity_step_verdict",
-              "Whether a step met the objectives: 0 passes, 1 unclear, 2 fails.");
+              "Whether a step met the objectives: 0 passes, 1 undecided, 2 fails.");
     out.add(own, code_of(text_in(step, "verdict"), {"passes", "unclear", "fails"}));
     out.gauge("lockmark_capacity_step_latency_seconds",
-              "Response time in a search step: the median, and the percentile of the first "
+              "Latency in a search step: the median, and the percentile of the first "
               "objective.");
     for (const auto& [name, q] : {std::pair("objective", quantile), std::pair("median", 0.5)}) {
       label_list with_percentile = own;
