@@ -5,6 +5,7 @@
 # mind          An explanation of when the claim applies and when it does not.
 # runs          The experiments by label: a built-in job, a lock, a topology and settings.
 #               Repetitions are interleaved, so that a slow machine affects all experiments alike.
+#               A control shortens its fault to 1 ms, because a run that skips a fault is INVALID.
 # true_if       Conditions that must all be met in every repetition:
 #                 falls           The metric decreases from label to label, with no overlap.
 #                 steady          The second result is less than `limit` times the first.
@@ -309,7 +310,7 @@
     two and two: {job: faults/redlock_parted, lock: redis/redlock, topology: redis-independent}
     two and three:
       {job: faults/redlock_parted, lock: redis/redlock, topology: redis-independent,
-       set: [faults.2.at=1h]}
+       set: [faults.2.for=1ms]}
   true_if:
     - {above: [two and two], figure: longest_gap, limit: 3s}
   explained_if:
@@ -413,7 +414,7 @@
   runs:
     all up:
       {job: faults/redlock_one_silent, lock: redis/redlock, topology: redis-independent,
-       set: [load.loop=poisson, load.rate=20/s, faults.1.at=1h]}
+       set: [load.loop=poisson, load.rate=20/s, faults.1.for=1ms]}
     one silent:
       {job: faults/redlock_one_silent, lock: redis/redlock, topology: redis-independent,
        set: [load.loop=poisson, load.rate=20/s]}
@@ -582,7 +583,7 @@
   runs:
     none stopped:
       {job: faults/replica_paused, lock: zookeeper/sequential, topology: zookeeper-3,
-       set: [faults.1.at=1h]}
+       set: [faults.1.for=1ms]}
     one stopped: {job: faults/replica_paused, lock: zookeeper/sequential, topology: zookeeper-3}
     both stopped:
       {job: faults/replica_paused, lock: zookeeper/sequential, topology: zookeeper-3,

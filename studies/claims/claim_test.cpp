@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
+#include "harness/config/quantity.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "runner/jobs/job_template.hpp"
 #include "studies/claims/report.hpp"
 #include "workloads/jobs.hpp"
 
@@ -70,6 +72,20 @@ TEST(claims_holders, need_a_run_that_injected_its_fault) {
   for (auto& [label, all] : runs) all[0].content["verdict"]["incomplete"] = true;
   EXPECT_EQ(judged({kind::one_holds, {"a"}}, evidence(runs)), answer::inconclusive);
   EXPECT_EQ(judged({kind::one_holds, {"b"}}, evidence(runs)), answer::refuted);
+}
+
+TEST(shipped_claims, inject_every_fault_before_their_run_ends) {
+  for (const claim& c : read_claims(workloads::shipped_claims(), "claims.yaml")) {
+    for (const experiment& x : c.experiments) {
+      const config::job job = cli::job_template(x.job).resolve(
+          {}, {.defaults = {"lock=" + x.lock}, .overrides = x.set});
+      for (const auto& [key, value] : job.faults) {
+        const auto at = config::parse_duration(value);
+        if (!key.ends_with(".at") || !at) continue;
+        EXPECT_LT(*at, job.stop_duration) << c.id;
+      }
+    }
+  }
 }
 
 TEST(claims_falls, is_inconclusive_without_a_figure) {
