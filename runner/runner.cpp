@@ -20,11 +20,11 @@
 namespace lockmark::cli {
 namespace {
 
-// Violations count even if the hypervisor took CPU time from the run.
+// Violations count even if the hypervisor or other programs took CPU time from the run.
 bool was_disturbed(const report::recorded_run& run) {
   const report::row r = report::row_of(run);
-  const auto is_steal = [](const message& m) { return m.id == "steal"; };
-  return std::ranges::any_of(r.reasons, is_steal) && !r.failed();
+  const auto lost_cpu_time = [](const message& m) { return m.id == "steal" || m.id == "starved"; };
+  return std::ranges::any_of(r.reasons, lost_cpu_time) && !r.failed();
 }
 
 bool uses_agents(const agent_options& asked) {

@@ -15,7 +15,8 @@ void declare_table_outputs(CLI::App& app, table_options& g) {
                  "backend (default: speed, or article with --full and --preset)")
       ->check(CLI::IsMember({"speed", "article"}));
   app.add_flag("--again", g.again,
-               "with --resume, also repeat the runs in which the hypervisor took too much CPU time")
+               "with --resume, also repeat the runs that lost CPU time to the hypervisor or other "
+               "programs")
       ->needs(app.get_option("--resume"));
 }
 
