@@ -128,6 +128,16 @@ TEST_F(tables, make_again_what_the_hypervisor_disturbed) {
   EXPECT_EQ(rows[0].at("run"), last_run());
 }
 
+TEST_F(tables, repeat_a_run_that_other_programs_disturbed) {
+  EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));
+  change_last_verdict([](json& verdict) {
+    say(verdict, "starved", "1.5");
+    verdict["messages"][0]["values"].push_back("3");
+  });
+  EXPECT_THAT(short_table("memory/lock", "1", "--resume", {"--again"}).status, AnyOf(0, 3));
+  EXPECT_EQ(runs_made().size(), 2u);
+}
+
 // However little of the machine there was: a second holder is a second holder.
 TEST_F(tables, keep_a_run_that_shows_a_violation) {
   EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));

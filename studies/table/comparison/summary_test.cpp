@@ -81,6 +81,22 @@ TEST(brief_table, does_not_rank_an_exact_result_above_a_bound) {
   EXPECT_THAT(one_screen(c), HasSubstr("hot key: etcd/mutex, but redis/lua may be faster."));
 }
 
+TEST(brief_table, shows_the_success_rate_of_a_winner_that_often_fails) {
+  comparison c = ten_locks();
+  c.rows.back()["success_rate"] = {0.6};
+  EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nlock [^\n]* success rate"),
+                                   HasSubstr("etcd/mutex, but the success rate of etcd/mutex is")));
+}
+
+TEST(brief_table, names_no_certain_winner_after_one_close_run) {
+  std::vector rows{measured_row(), measured_row()};
+  rows[0]["tps"] = {105};
+  rows[1]["tps"] = {100};
+  rows[1].lock = "other/lock";
+  EXPECT_THAT(one_screen(output_of_runs(rows, language::english, false)),
+              ContainsRegex("Highest TPS: [^\n]*, but other/lock may be faster"));
+}
+
 TEST(brief_table, keeps_the_row_of_a_violation_in_every_layout) {
   for (const layout shape : every_layout) {
     comparison c = ten_locks(shape);

@@ -57,8 +57,15 @@ row_refs level_with(const row* best, row_refs rows, const figure& f) {
   return rows;
 }
 
-// The best row that is only a bound, if the leader is exact and so looks like a certain winner.
+// A row that the measurement cannot place behind the leader, or null. That is a close second if it
+// is a bound or there was only one run, or else any bound behind an exact leader.
+// REQUIRES: there are two rows.
 const row* unresolved_rival(const row_refs& sorted, const figure& f) {
+  constexpr double close_ratio = 1.25;
+  const double ratio =
+      coordinate(sorted[0], f.name).value_or(1) / coordinate(sorted[1], f.name).value_or(1);
+  const bool is_close = std::max(ratio, 1 / ratio) < close_ratio;
+  if (is_close && (sorted[1]->is_bound(f) || !sorted[0]->interval_of(f))) return sorted[1];
   const auto found = std::ranges::find_if(sorted, [&f](const row* r) { return r->is_bound(f); });
   return found == sorted.begin() || found == sorted.end() ? nullptr : *found;
 }
@@ -99,6 +106,11 @@ std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
     groups[place->second].push_back(&r);
   }
   return groups;
+}
+
+bool often_fails(const row& r) {
+  constexpr double usual_success = 0.99;
+  return r["success_rate"].value.value_or(1) < usual_success;
 }
 
 bool lacks_runs(const row& r) {
@@ -308,7 +320,11 @@ void findings::add_winner(const row_refs& rows, std::string_view metric, const m
     text = text_of({is_second ? "short_then" : "short_with_class", {label(sorted.front()), text}},
                    in_);
   }
-  if (const row* const rival = unresolved_rival(sorted, f)) {
+  const row* const rival = unresolved_rival(sorted, f);
+  if (const row* const flawed = often_fails(*sorted.front()) ? sorted.front() : best;
+      often_fails(*flawed)) {
+    text = text_of({"short_but_fails", {text, name(*flawed), flawed->cell("success_rate")}}, in_);
+  } else if (rival != nullptr && rival != best && std::ranges::count(level, rival) == 0) {
     text = text_of({"table_may_be_faster", {text, name(*rival)}}, in_);
   }
   to.answers.push_back(sentence_of({"closing_in", {text_of(subject, in_), text}}, in_));

@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <numeric>
+#include <tuple>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -80,14 +81,17 @@ void drop_columns_to_fit(sheet_table& table, std::size_t width) {
   table.columns.front().is_prose = true;
 }
 
-// Keeps the rows that did not pass, and then the first rows of each scenario and cluster mode.
+// Keeps the rows that did not pass, then those with many failed attempts, and then the first rows
+// of each scenario and cluster mode.
 void keep_rows(sheet_table& table, const std::vector<row_refs>& sources, std::size_t count) {
   std::map<std::pair<std::string, std::string>, std::size_t> seen;
-  std::vector<std::pair<verdicts::grade, std::size_t>> priorities;
+  std::vector<std::tuple<verdicts::grade, bool, std::size_t>> priorities;
   priorities.reserve(sources.size());
   for (const row_refs& rows : sources) {
-    priorities.emplace_back(std::min(joint_verdict(rows).is(), verdicts::grade::qualified),
-                            seen[{rows.front()->scenario, rows.front()->topology}]++);
+    priorities.emplace_back(
+        std::min(joint_verdict(rows).is(), verdicts::grade::qualified),
+        std::ranges::none_of(rows, [](const row* r) { return often_fails(*r); }),
+        seen[{rows.front()->scenario, rows.front()->topology}]++);
   }
   std::vector<std::size_t> kept(sources.size());
   std::iota(kept.begin(), kept.end(), 0);
@@ -187,6 +191,10 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
   add_answer(rows, parts, to);
   if (rows.empty()) return;
   sheet_table table = parts.tables.at(0);
+  const std::string success = metric_heading("success_rate", to.in);
+  for (sheet_column& c : table.columns) {
+    if (c.name == success && std::ranges::any_of(rows, often_fails)) c.drop_order = 0;
+  }
   drop_columns_to_fit(table, to.width);
   sheet_section& section = to.add_section();
   section.add_table(table);
@@ -196,7 +204,6 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
     section.add(
         {sentence_of({"short_columns", {std::to_string(dropped)}}, to.in), text_role::note});
   }
-  const std::string success = metric_heading("success_rate", to.in);
   if (std::ranges::count(table.columns, success, &sheet_column::name) == 0) {
     add_lowest_success(rows, to.in, section);
   }
