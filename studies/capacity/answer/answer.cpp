@@ -257,6 +257,7 @@ answer answer_from_search(const findings& f, const deployment& d) {
   const std::optional<answer> unconfirmed = why_unconfirmed(f);
   if (unconfirmed && (unconfirmed->is == verdict::no || f.search.ended_as(search_ending::no_rate)))
     return *unconfirmed;
+  if (auto failing = answer_from_failures(f.search)) return *failing;
   const std::optional<rate_interval> limit = f.search.limit();
   if (limit && d.wanted_per_s > limit->high) {
     answer a = answer_above_limit(f, d, *limit);
@@ -306,6 +307,7 @@ std::optional<answer> why_unconfirmed(const findings& f) {
   const bool has_floor = c.ending == search_ending::no_rate && !c.blames_host;
   std::optional<answer> unstable = answer_from_instability(f);
   if (unstable && (unstable->is == verdict::no || !has_floor)) return unstable;
+  if (auto failing = answer_from_failures(f.search); failing && !has_floor) return failing;
   const std::string stalls = f.stalls ? stalls_text(*f.stalls) : "";
   const objective& goal = f.objectives.at(c.floor_objective);
   const std::string floor = fmt::format(

@@ -39,6 +39,19 @@ TEST(capacity_answer, is_unknown_if_the_confirmed_rate_does_not_cover_a_burst) {
   EXPECT_THAT(answer_line(f), AllOf(StartsWith("UNKNOWN burst"), HasSubstr("trace.from=87s")));
 }
 
+TEST(capacity_answer, names_failures_that_do_not_depend_on_the_rate) {
+  findings f = many_keys_with_limit(100, 25);
+  for (const double rate : {100, 1000}) {
+    probed& step = f.search.probes.emplace_back();
+    step.what.rate_per_s = rate;
+    step.found.granted_share = 0.97;
+    step.found.objectives.emplace_back().late.attempts = 1000;
+  }
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("UNKNOWN failures: 3"), Not(HasSubstr("--budget"))));
+  f.search.probes.back().found.granted_share = 0.7;
+  EXPECT_THAT(answer_line(f), StartsWith("NO server"));
+}
+
 TEST(capacity_answer, derives_no_number_of_clients_from_the_mean_rate_of_a_trace) {
   findings f = many_keys_with_limit(1000, 500);
   f.search.saturated.bottleneck = "pool";

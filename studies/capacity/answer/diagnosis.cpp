@@ -10,6 +10,25 @@
 namespace lockmark::capacity {
 namespace {
 
+struct failed_requests {
+  double attempts = 0;
+  double failed = 0;
+
+  double share() const { return attempts > 0 ? failed / attempts : 0; }
+};
+
+// Of the steps up to this rate that were not overloaded.
+failed_requests failures_up_to(const search_findings& search, double per_s) {
+  failed_requests sum;
+  for (const probed& step : search.probes) {
+    if (step.found.overloaded || step.found.dropped > 0 || step.what.rate_per_s > per_s) continue;
+    const auto own = static_cast<double>(step.found.objectives.front().late.attempts);
+    sum.attempts += own;
+    sum.failed += own * (1 - step.found.granted_share);
+  }
+  return sum;
+}
+
 answer slowdown_answer(const slowdown& s, bool is_external) {
   const std::string growth =
       fmt::format("During the search, an acquire that did not queue went from {} to {}",
@@ -133,17 +152,32 @@ std::string stalls_text(const stall_pattern& stalls) {
 
 std::string failures_text(const search_findings& search) {
   constexpr double fewest_failures = 10;
-  double attempts = 0;
-  double failed = 0;
-  for (const probed& step : search.probes) {
-    if (step.found.overloaded || step.found.dropped > 0) continue;
-    const auto own = static_cast<double>(step.found.objectives.front().late.attempts);
-    attempts += own;
-    failed += own * (1 - step.found.granted_share);
-  }
+  const auto [attempts, failed] = failures_up_to(search, HUGE_VAL);
   if (failed < std::max(fewest_failures, (1 - enough_granted) * attempts)) return "";
   return fmt::format("Even without an overload, {} of the requests failed or were refused.",
                      percent_text(failed / attempts));
+}
+
+std::optional<answer> answer_from_failures(const search_findings& search) {
+  constexpr double fewest_failures = 5;
+  constexpr double similar_ratio = 1.5;
+  double highest_per_s = 0;
+  for (const probed& step : search.probes) {
+    if (step.found.overloaded || step.found.dropped > 0) continue;
+    highest_per_s = std::max(highest_per_s, step.what.rate_per_s);
+  }
+  if (failures_text(search).empty()) return std::nullopt;
+  const failed_requests all = failures_up_to(search, highest_per_s);
+  const failed_requests slow = failures_up_to(search, highest_per_s / 3);
+  const failed_requests fast{all.attempts - slow.attempts, all.failed - slow.failed};
+  const bool is_constant =
+      std::max(fast.share(), slow.share()) < similar_ratio * std::min(fast.share(), slow.share());
+  if (slow.failed < fewest_failures || !is_constant) return std::nullopt;
+  return answer{
+      verdict::unknown, "failures",
+      fmt::format("{} of the requests failed or were refused, at low and high rates alike.",
+                  percent_text(all.share())),
+      "Find the cause with lockmark run, which shows the errors and refusals."};
 }
 
 std::optional<answer> answer_from_warm_up(const search_findings& search) {

@@ -14,6 +14,9 @@ std::string process_test_text(const full_load& full);
 std::string process_fix(const full_load& full, double wanted_per_s);
 
 std::string stalls_text(const stall_pattern& stalls);
+// An answer if too many requests failed, and about as many at low rates as at high ones. The limit
+// that the search found is then an artifact of its shortest steps.
+std::optional<answer> answer_from_failures(const search_findings& search);
 // Empty unless so many requests failed in the steps without an overload that no rate could pass.
 std::string failures_text(const search_findings& search);
 

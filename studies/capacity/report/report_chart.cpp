@@ -62,7 +62,8 @@ void add_zones(const json& study, const verdicts::verdict& v, report::sheet_char
   const double safe_end = is_overruled ? 0 : real_of(sustained);
   const bool is_limit_known = limit.is_number() && !is_true(look(study, {"limited_by_harness"})) &&
                               !is_true(look(study, {"generator_saturated"})) &&
-                              text_at(answer, "cause") != "warm_up";
+                              text_at(answer, "cause") != "warm_up" &&
+                              text_at(answer, "cause") != "failures";
   const double uncertain_end = is_limit_known ? std::max(safe_end, real_of(limit)) : HUGE_VAL;
   to.zones = {{"safe", 0, safe_end, v.is_green() ? report::tone_of(v) : tone::plain},
               {"uncertain", safe_end, uncertain_end, tone::doubtful},

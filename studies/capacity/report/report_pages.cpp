@@ -315,6 +315,7 @@ void add_curve(const json& study, report::sheet& to) {
   report::sheet_chart chart = latency_chart("Latency by request rate", study);
   chart.series = {objective_series(study, study), median_series(study)};
   if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
+  if (chart.series[0].name == chart.series[1].name) chart.series.pop_back();
   add_zones(study, to.verdict, chart);
   report::sheet_section& section = to.add_section();
   section.add_chart(std::move(chart));
