@@ -46,9 +46,9 @@ TEST(hold_timeline, shows_the_fault_and_the_overlap_on_both_lanes) {
   content["faults"] = json::parse(R"([{"kind": "pause_holder", "at_s": 0.5, "for_s": 1},
                                       {"kind": "kill_master", "at_s": 60, "for_s": 1}])");
   EXPECT_THAT(timeline_text(hold_timeline(content, 8), 40),
-              testing::StartsWith("holder paused        ~~~~~~~~~~~~~\n"
-                                  "instance 0     ============XXXXXXX\n"
-                                  "instance 1                 XXXXXXX=====\n"));
+              testing::StartsWith("holder paused        ~~~~~~~~~~~~\n"
+                                  "instance 0     ============XXXXXX\n"
+                                  "instance 1                 XXXXXX======\n"));
 }
 
 TEST(hold_timeline, keeps_the_lanes_of_overlapping_clients) {

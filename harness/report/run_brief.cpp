@@ -176,7 +176,10 @@ class brief_entries {
   }
 
   void add_causes() {
-    for (const char* label : {"bottleneck", "deadlock", "hang"}) copy(label);
+    // A run that broke off may not have reached its load, so more clients are no advice.
+    if (row_.complete || look(run_.content, {"verdict", "bottleneck", "kind"}) != "clients")
+      copy("bottleneck");
+    for (const char* label : {"deadlock", "hang"}) copy(label);
     copy("requests").may = when_short::omit;
     if (needs_commands(run_.content)) copy("commands").may = when_short::omit;
     if (has_notable_log(run_.content)) copy("logged");
@@ -214,7 +217,8 @@ class brief_entries {
     std::erase(entry.items, "- " + verdict_.reason());
     for (const message& reason : row_.reasons) {
       const bool is_summarized = (row_.valid || row_.only_noise) && is_generator_limit(reason.id);
-      if (is_summarized) std::erase(entry.items, "- " + text_of(reason));
+      if (is_summarized || reason.id.starts_with("held_less_"))
+        std::erase(entry.items, "- " + text_of(reason));
     }
     if (has_met_limits_despite_noise()) entry.items.erase(entry.items.begin());
   }

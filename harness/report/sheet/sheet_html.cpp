@@ -17,7 +17,7 @@ extern const lockmark::templates::texts templates;
 namespace {
 
 constexpr std::size_t most_value_columns = 9;  // that fit the width of the page
-constexpr std::size_t longest_unwrapped = 10;  // "<= 12.3 ms"
+constexpr std::size_t longest_unwrapped = 12;  // "up to 12.3 s"
 
 std::string filled_markup(std::string_view name, const json& data) {
   return lockmark::templates::filled({sheet_page::templates, markup_text}, name, data);

@@ -139,7 +139,7 @@ TEST(sheet, draws_a_timeline_from_zero_with_overlaps_on_top) {
   sheet s;
   s.add_section().add_timeline(
       {"", {{"A", {{-1e9, 0, span_kind::overlap}, {-2e9, 0}}}, {"<", {{-1e9, 2e9}, {0, 1e300}}}}});
-  EXPECT_EQ(sheet_terminal(s, 20), "A  ====XXXXX\n<      ============\n   0          4.0 s\n");
+  EXPECT_EQ(sheet_terminal(s, 20), "A  ====XXXX\n<      ============\n   0          4.0 s\n");
   EXPECT_THAT(sheet_html(s), HasSubstr("<i class=both style=\"left:25.000%;width:25.000%\""));
 }
 

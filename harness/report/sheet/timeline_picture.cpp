@@ -60,13 +60,14 @@ struct drawable_timeline {
 std::string lane_symbols(const drawable_timeline& all, const timeline_lane& lane,
                          std::size_t columns) {
   const auto column = [&](double ns) {
-    const auto at = static_cast<std::size_t>(all.position(ns) * static_cast<double>(columns));
-    return std::min(at, columns - 1);
+    return static_cast<std::size_t>(std::lround(all.position(ns) * static_cast<double>(columns)));
   };
   std::string symbols(columns, ' ');
   for (const timeline_span& s : lane.spans) {
-    const std::size_t count = column(s.to_ns) - column(s.from_ns) + 1;
-    symbols.replace(column(s.from_ns), count, count, style_of_span(s.kind).symbol);
+    // A span ends before its last column, so that a hand-off does not look like an overlap.
+    const std::size_t first = std::min(column(s.from_ns), columns - 1);
+    const std::size_t count = std::max<std::size_t>(column(s.to_ns) - first, 1);
+    symbols.replace(first, count, count, style_of_span(s.kind).symbol);
   }
   return symbols.substr(0, symbols.find_last_not_of(' ') + 1);
 }
