@@ -8,6 +8,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/base/words.hpp"
 #include "harness/report/figures.hpp"
 #include "program/commands/help/verdict_words.hpp"
 
@@ -84,6 +85,8 @@ hold it at once if a holder keeps working after it loses its session.
 transaction: The lock belongs to the database transaction that changes the data. The transaction
 fails if the lock is lost, so its writes are safe.
 
+undeclared: lockmark does not know the design of your own client.
+
 Run lockmark list to see the class of each lock, and lockmark faults to test locks under faults.)"},
     topic{"exit-status", "Exit statuses for scripts and CI",
           R"(
@@ -132,10 +135,10 @@ std::string list_of_metrics() {
     text += fmt::format("\n  {:<23}  {}", f.name, f.words);
   }
   return text +
-         "\n\nLatency runs from the scheduled start of an attempt to its grant. In options, case, "
-         "hyphens and underscores do not matter, and the names in the gate's JSON work too, such "
-         "as "
-         "acquire_p99 and throughput.";
+         "\n\nLatency runs from the scheduled start of an attempt to its grant. Peak TPS is the "
+         "TPS of the job peak. The gate's pooled_p99 and total_tps cover all its blocks "
+         "together.\n\nIn options, case, hyphens and underscores do not matter, and the names in "
+         "the gate's JSON work too, such as acquire_p99 and throughput.";
 }
 
 std::string verdict_meanings(const std::string& name) {
@@ -192,7 +195,10 @@ std::vector<std::string> paragraphs_of(const topic& t) {
 }
 
 std::string help_on(std::string_view typed) {
-  const std::string name = topic_name(typed);
+  std::string name = topic_name(typed);
+  if (is_one_of(name, "none best-effort lease+token session transaction undeclared"))
+    name = "safety";
+  if (is_one_of(name, "latency peak-tps total-tps pooled-p99")) name = "metrics";
   for (const topic& t : topics()) {
     if (t.name != name && t.name != name + "s") continue;
     return fmt::format("{}\n\n{}\n", t.title, joined(paragraphs_of(t), {}, "\n"));

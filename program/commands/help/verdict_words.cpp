@@ -53,11 +53,14 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_validity, "saturated",
      "The lock could not keep up with the requested rate, so latency grows with the length of the "
      "run. lockmark capacity finds the rate that it sustains."},
-    {about_validity, "INVALID",
+    {about_validity, "errors,in doubt",
+     "Calls failed or had an unknown outcome. Without an injected fault, a few are a reservation, "
+     "and 5 % make the run INVALID. Limits can name errors and error_rate."},
+    {about_validity, "INVALID,some INVALID",
      "TPS and latency are unreliable because of host noise, errors or undelivered load. Violations "
      "still count. Fix the reported cause and measure again. Exit status 3, unless noise is the "
      "only cause and a run meets all its limits."},
-    {about_validity, "INCOMPLETE",
+    {about_validity, "INCOMPLETE,server lost",
      "The run ended early, and its results cover only the time until then."},
     {about_validity, "not measured,pending", "The run could not start, or is still to come."},
     {about_gate, "PASS",
