@@ -61,6 +61,12 @@ std::string failure_clause(const threshold& t) {
                      t.text);
 }
 
+// Without it, "> 16 ms" would not seem to miss a limit of 500 ms.
+const char* censoring_note(const threshold& t, const report::reading& r) {
+  const bool seems_met = r.censored && !t.is_broken_by(r.value.value_or(0));
+  return seems_met ? " (too many attempts were never granted)" : "";
+}
+
 // A percentile is at least as high as every lower one, and those need fewer samples.
 std::optional<std::string> broken_by_lower_percentile(const threshold& t, const report::figure& f,
                                                       const report::recorded_run& run) {
@@ -69,8 +75,8 @@ std::optional<std::string> broken_by_lower_percentile(const threshold& t, const 
     if (lower.path != f.path || lower.q <= 0 || lower.q >= f.q) continue;
     const report::reading r = report::read_figure(lower, run.content);
     if (!breaks(t, r)) continue;
-    return fmt::format("{} was at least its {} of {}, {}", t.metric(), lower.name,
-                       report::cell_text(lower, r), failure_clause(t));
+    return fmt::format("{} was at least its {} of {}{}, {}", t.metric(), lower.name,
+                       report::cell_text(lower, r), censoring_note(t, r), failure_clause(t));
   }
   return std::nullopt;
 }
@@ -148,8 +154,9 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}, {}{}", t.metric(), r.censored ? "> " : "",
-      report::with_plain_numbers(report::value_text(f, *r.value)), failure_clause(t),
+      "{} was {}{}{}, {}{}", t.metric(), r.censored ? "> " : "",
+      report::with_plain_numbers(report::value_text(f, *r.value)), censoring_note(t, r),
+      failure_clause(t),
       quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
                    : "");
 }

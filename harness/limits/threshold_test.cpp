@@ -105,6 +105,9 @@ TEST(threshold, may_be_of_the_worst_client) {
   report::recorded_run run{"first", run::to_json(run::sample_run{}.r)};
   EXPECT_EQ(broken_by(of("worst_p99>20ms"), run),
             "worst_p99 was > 1.0 s, which meets the failure condition worst_p99>20ms");
+  EXPECT_EQ(broken_by(of("worst_p99>5s"), run),
+            "worst_p99 was > 1.0 s (too many attempts were never granted), which meets the failure "
+            "condition worst_p99>5s");
   EXPECT_EQ(broken_by(of("worst_success<95%"), run),
             "worst_success was 90.0 %, which meets the failure condition worst_success<95%");
   auto& p99 = run.content["fairness"]["worst_response"]["quantiles"][0];
