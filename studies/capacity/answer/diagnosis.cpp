@@ -22,6 +22,7 @@ failed_requests failures_up_to(const search_findings& search, double per_s) {
   failed_requests sum;
   for (const probed& step : search.probes) {
     if (step.found.overloaded || step.found.dropped > 0 || step.what.rate_per_s > per_s) continue;
+    if (step.found.objectives.empty()) continue;
     const auto own = static_cast<double>(step.found.objectives.front().late.attempts);
     sum.attempts += own;
     sum.failed += own * (1 - step.found.granted_share);
