@@ -104,7 +104,7 @@ TEST(trace_columns, columns_and_events_may_first_appear_late) {
     plain += fmt::format("{{\"time\":{},\"key\":\"a\"}}\n", n);
     acquires += fmt::format("{},k{},acquire\n", n, n);
   }
-  EXPECT_THAT(description_of(banner + plain), HasSubstr("skipped 5000 rows: no key"));
+  EXPECT_THAT(description_of(banner + plain), HasSubstr("skipped 5,000 rows: no key"));
   EXPECT_THAT(description_of(plain + R"({"time":5000,"key":"a","hold_ms":7})"),
               HasSubstr("median 7 ms"));
   EXPECT_EQ(suggestion_for(plain + R"({"time":5000,"key":"a","took_ms":7})"),

@@ -28,10 +28,10 @@ run::progress half_way() {
 }
 
 // A wide terminal has room for everything.
-TEST(progress_line, is_full_at_100_columns) {
+TEST(progress_line, is_full_on_a_wide_terminal) {
   EXPECT_EQ(
-      progress_line("contended", half_way(), 99),
-      "contended  [#####.....]   50 %  12 s left  4568/s  99.80 % ok  p50 1.2 ms p99 12.3 ms  "
+      progress_line("contended", half_way(), 100),
+      "contended  [#####.....]   50 %  12 s left  4,568/s  99.80 % ok  p50 1.2 ms p99 12.3 ms  "
       "16 in flight");
   EXPECT_THAT(progress_line("contended", half_way(), 140),
               HasSubstr("[##########..........]   50 %"));
@@ -40,18 +40,18 @@ TEST(progress_line, is_full_at_100_columns) {
 // A usual one has room for the most important parts.
 TEST(progress_line, fits_80_columns) {
   EXPECT_EQ(progress_line("contended", half_way(), 79),
-            "contended  [#####.....]   50 %  12 s left  4568/s  99.80 % ok  p99 12.3 ms");
+            "contended  [#####.....]   50 %  12 s left  4,568/s  99.80 % ok  p99 12.3 ms");
   EXPECT_EQ(progress_line("12/28 redis/lua contended on redis-sentinel", half_way(), 79),
-            "12/28 redis/lua contended on redis-sentinel   50 %  12 s left  4568/s");
+            "12/28 redis/lua contended on redis-sentinel   50 %  12 s left  4,568/s");
 }
 
 // A narrow one gets the figures without the bar, and the beginning of the name; a very narrow one
 // gets whatever fits.
 TEST(progress_line, gets_shorter_where_there_is_no_room) {
-  EXPECT_EQ(progress_line("contended", half_way(), 39), "contended   50 %  12 s left  4568/s");
+  EXPECT_EQ(progress_line("contended", half_way(), 39), "contended   50 %  12 s left  4,568/s");
   EXPECT_EQ(progress_line("12/28 redis/lua contended on redis", half_way(), 39),
-            "12/28 redis/l   50 %  12 s left  4568/s");
-  EXPECT_EQ(progress_line("contended", half_way(), 19), "cont   50 %  4568/s");
+            "12/28 redis/   50 %  12 s left  4,568/s");
+  EXPECT_EQ(progress_line("contended", half_way(), 20), "cont   50 %  4,568/s");
   EXPECT_EQ(progress_line("contended", half_way(), 4), " 50 ");
   EXPECT_EQ(progress_line("contended", half_way(), 0), "");
 }
@@ -110,7 +110,7 @@ TEST(progress_line, names_the_phase) {
   EXPECT_EQ(progress_line("herd", p, 79), "herd  connecting  812 of 2000 clients");
   p.now = run::phase::warming_up;
   p.elapsed_s = 3;
-  EXPECT_EQ(progress_line("herd", p, 79), "herd  warming up  3 s  4568/s  16 in flight");
+  EXPECT_EQ(progress_line("herd", p, 79), "herd  warming up  3 s  4,568/s  16 in flight");
   EXPECT_EQ(progress_line("herd", p, 19), "herd  warming up");
   p.now = run::phase::draining;
   EXPECT_EQ(progress_line("herd", p, 79), "herd  draining  3 s  16 in flight");
@@ -158,13 +158,13 @@ TEST(progress_line, paints_alarms_red) {
 TEST(progress_log_line, says_everything_plainly) {
   run::progress p = half_way();
   EXPECT_EQ(progress_log_line("contended", p),
-            "contended measuring   50 %  12 s left  4568/s  99.80 % ok  p50 1.2 ms p99 12.3 ms  "
+            "contended measuring   50 %  12 s left  4,568/s  99.80 % ok  p50 1.2 ms p99 12.3 ms  "
             "16 in flight");
   p.server_silent_s = 2.1;
   EXPECT_THAT(progress_log_line("contended", p), EndsWith("  no reply for 2.1 s"));
   p.now = run::phase::warming_up;
   p.elapsed_s = 2;
-  EXPECT_THAT(progress_log_line("contended", p), StartsWith("contended warming up  2 s  4568/s"));
+  EXPECT_THAT(progress_log_line("contended", p), StartsWith("contended warming up  2 s  4,568/s"));
 }
 
 // A file's name cannot send commands to a terminal.
@@ -175,8 +175,8 @@ TEST(printable, leaves_no_control_character) {
 
 // Names with multi-byte characters are cut between characters.
 TEST(progress_line, cuts_whole_characters) {
-  EXPECT_EQ(progress_line("\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9", half_way(), 19),
-            "\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9   50 %  4568/s");
+  EXPECT_EQ(progress_line("\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9", half_way(), 20),
+            "\xc3\xa9\xc3\xa9\xc3\xa9\xc3\xa9   50 %  4,568/s");
 }
 
 // Only a capable terminal is drawn on, and NO_COLOR counts if it is not empty.

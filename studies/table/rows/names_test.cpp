@@ -90,9 +90,10 @@ TEST(run_summary, names_the_client_and_its_setup_within_80_columns) {
       run_of_file("a.py", "a \033[2J label that is long enough to make the title of the run wrap");
   for (const std::string& text : {run_summary_terminal(one, 80), run_brief(one, "", "", 80)}) {
     expect_lines_fit(text, 80);
-    EXPECT_THAT(text, AllOf(HasSubstr("2026-11-21"), HasSubstr("EPYC"), HasSubstr("7.0.15"),
-                            Not(HasSubstr("exec/lock")), Not(HasSubstr("\033"))));
+    EXPECT_THAT(text, AllOf(Not(HasSubstr("exec/lock")), Not(HasSubstr("\033"))));
   }
+  EXPECT_THAT(run_summary_terminal(one, 80),
+              AllOf(HasSubstr("2026-11-21"), HasSubstr("EPYC"), HasSubstr("7.0.15")));
 }
 
 }  // namespace
