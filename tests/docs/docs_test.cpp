@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <iterator>
+#include <regex>
 #include <set>
 #include <sstream>
 
@@ -93,13 +94,14 @@ TEST(task_guides, have_a_runnable_example) {
   }
 }
 
-TEST(readme, installs_runs_and_tests_within_30_lines) {
+TEST(readme, shows_output_and_how_to_run_and_test_within_30_lines) {
   for (const char* page : {"README.md", "README.zh.md"}) {
     std::ifstream in(root / page);
     std::string top;
     std::string line;
     for (int n = 0; n < 30 && std::getline(in, line); ++n) top += line + '\n';
-    for (const char* command : {"./quickstart", "lockmark run ", "./check"}) {
+    EXPECT_THAT(top, testing::HasSubstr("```console\n$ lockmark ")) << page;
+    for (const char* command : {"./quickstart", "./check"}) {
       EXPECT_THAT(parse_markdown(top).commands, Contains(StartsWith(command))) << page;
     }
   }
@@ -126,7 +128,9 @@ std::vector<std::string> untranslated_parts(const std::string& name) {
   for (const std::string& line : page.commands) parts.push_back(line.substr(0, line.find(" #")));
   std::ifstream in(root / name);
   for (std::string line; std::getline(in, line);) {
-    if (line.starts_with("| `")) parts.push_back(line);
+    if (line.ends_with("` |")) parts.push_back(line.substr(line.find('`')));
+    if (!std::regex_search(line, std::regex("^[a-z]+/[a-z_*]+  "))) continue;
+    parts.push_back(std::regex_replace(line, std::regex("[^0-9]+"), " "));
   }
   return parts;
 }
