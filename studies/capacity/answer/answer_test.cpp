@@ -48,6 +48,8 @@ TEST(capacity_answer, names_failures_that_do_not_depend_on_the_rate) {
     step.found.objectives.emplace_back().late.attempts = 1000;
   }
   EXPECT_THAT(answer_line(f), AllOf(StartsWith("UNKNOWN failures: 3"), Not(HasSubstr("--budget"))));
+  f.search.probes.back().found.granted_share = 0.985;
+  EXPECT_THAT(answer_line(f), StartsWith("UNKNOWN failures"));
   f.search.probes.back().found.granted_share = 0.7;
   EXPECT_THAT(answer_line(f), StartsWith("NO server"));
 }

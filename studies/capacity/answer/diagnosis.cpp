@@ -171,9 +171,9 @@ std::optional<answer> answer_from_failures(const search_findings& search) {
   const failed_requests all = failures_up_to(search, highest_per_s);
   const failed_requests slow = failures_up_to(search, highest_per_s / 3);
   const failed_requests fast{all.attempts - slow.attempts, all.failed - slow.failed};
-  const bool is_constant =
-      std::max(fast.share(), slow.share()) < similar_ratio * std::min(fast.share(), slow.share());
-  if (slow.failed < fewest_failures || !is_constant) return std::nullopt;
+  const bool grows_with_rate = fast.share() > similar_ratio * slow.share();
+  const bool fails_at_both = std::min(fast.share(), slow.share()) > 1 - enough_granted;
+  if (slow.failed < fewest_failures || grows_with_rate || !fails_at_both) return std::nullopt;
   return answer{
       verdict::unknown, "failures",
       fmt::format("{} of the requests failed or were refused, at low and high rates alike.",
