@@ -85,7 +85,7 @@ TEST(brief_table, shows_the_success_rate_of_a_winner_that_often_fails) {
   comparison c = ten_locks();
   c.rows.back()["success_rate"] = {0.6};
   EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nlock [^\n]* success rate"),
-                                   HasSubstr("etcd/mutex, but the success rate of etcd/mutex is")));
+                                   HasSubstr("etcd/mutex; the success rate of etcd/mutex is")));
 }
 
 TEST(brief_table, names_no_certain_winner_after_one_close_run) {

@@ -69,7 +69,10 @@ std::string value_list(const judged_values& all, language in) {
 
 // The id of a message. REQUIRES: v.is_open().
 const char* why_open(const judged_value& v) {
-  if (v.verdict.is() == grade::error) return "sweep_open_error";
+  if (v.verdict.is() == grade::error) {
+    const bool is_about_limit = v.verdict.findings().front().subject.starts_with("--");
+    return is_about_limit ? "sweep_open_metric" : "sweep_open_error";
+  }
   if (v.result->is_unmeasured()) return "sweep_not_run";
   const verdicts::obligation& deciding = v.verdict.findings().front();
   if (deciding.is == verdicts::state::refuted) return "sweep_open_invalid";

@@ -57,15 +57,17 @@ row_refs level_with(const row* best, row_refs rows, const figure& f) {
   return rows;
 }
 
-// A row that the measurement cannot place behind the leader, or null. That is a close second if it
-// is a bound or there was only one run, or else any bound behind an exact leader.
+// A row that the measurement cannot place behind the leader, or null. That is the second row if two
+// of these apply: it is close, it is a bound, there was only one run. Otherwise it is any bound
+// behind an exact leader.
 // REQUIRES: there are two rows.
 const row* unresolved_rival(const row_refs& sorted, const figure& f) {
   constexpr double close_ratio = 1.25;
   const double ratio =
       coordinate(sorted[0], f.name).value_or(1) / coordinate(sorted[1], f.name).value_or(1);
   const bool is_close = std::max(ratio, 1 / ratio) < close_ratio;
-  if (is_close && (sorted[1]->is_bound(f) || !sorted[0]->interval_of(f))) return sorted[1];
+  const std::array doubts{is_close, sorted[1]->is_bound(f), !sorted[0]->interval_of(f)};
+  if (std::ranges::count(doubts, true) >= 2) return sorted[1];
   const auto found = std::ranges::find_if(sorted, [&f](const row* r) { return r->is_bound(f); });
   return found == sorted.begin() || found == sorted.end() ? nullptr : *found;
 }
@@ -321,11 +323,12 @@ void findings::add_winner(const row_refs& rows, std::string_view metric, const m
                    in_);
   }
   const row* const rival = unresolved_rival(sorted, f);
-  if (const row* const flawed = often_fails(*sorted.front()) ? sorted.front() : best;
-      often_fails(*flawed)) {
-    text = text_of({"short_but_fails", {text, name(*flawed), flawed->cell("success_rate")}}, in_);
-  } else if (rival != nullptr && rival != best && std::ranges::count(level, rival) == 0) {
+  if (rival != nullptr && rival != best && std::ranges::count(level, rival) == 0) {
     text = text_of({"table_may_be_faster", {text, name(*rival)}}, in_);
+  }
+  const row& flawed = often_fails(*sorted.front()) ? *sorted.front() : *best;
+  if (often_fails(flawed)) {
+    text = text_of({"short_but_fails", {text, name(flawed), flawed.cell("success_rate")}}, in_);
   }
   to.answers.push_back(sentence_of({"closing_in", {text_of(subject, in_), text}}, in_));
 }
