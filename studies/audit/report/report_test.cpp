@@ -90,7 +90,7 @@ TEST(audit_report, says_no_bugs_only_if_the_cases_support_it) {
   EXPECT_THAT(audit_screen(r),
               HasSubstr("PASS with reservations: no bugs found in 2 cases. It has 1 weakness"));
   r.cases.resize(9, {"watchdog.kept", "", {verdict::skip, "no watchdog"}});
-  EXPECT_THAT(audit_screen(r), HasSubstr("no bugs found in 2 cases out of 9."));
+  EXPECT_THAT(audit_screen(r), HasSubstr("no bugs found in 2 cases (most were skipped)."));
   r.doubt = "no fault struck";
   EXPECT_THAT(audit_screen(r), testing::EndsWith("INCONCLUSIVE: no fault struck\n"));
   r.doubt.clear();

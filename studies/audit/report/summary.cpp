@@ -121,7 +121,7 @@ std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
   std::string text =
       fmt::format("{}: {} found in {}", v.word(),
                   bugs.empty() ? "no bugs" : counted(bugs.size(), "bug"), counted(judged, "case"));
-  if (2 * judged < r.cases.size()) text += fmt::format(" out of {}", r.cases.size());
+  if (2 * judged < r.cases.size()) text += " (most were skipped)";
   text += accepted == 0 ? "." : fmt::format(", apart from {} that you accepted.", accepted);
   if (bugs.empty()) return text + reservations_of(r);
   return r.doubt.empty() ? text : fmt::format("{} {}", text, doubt_of(r));
