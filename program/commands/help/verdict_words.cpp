@@ -64,7 +64,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "The run ended early, and its results cover only the time until then."},
     {about_validity, "not measured,pending", "The run could not start, or is still to come."},
     {about_gate, "PASS",
-     "No metric of the candidate is worse than its tolerance allows. --verbose shows which "
+     "No metric was found to be worse than its tolerance allows. --verbose shows which "
      "slowdowns the gate could have missed."},
     {about_gate, "REGRESSION",
      "The candidate is worse than the baseline by more than the tolerance, misses a limit, has "
