@@ -8,6 +8,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
 #include "studies/faults/fault_matrix.hpp"
@@ -17,6 +18,18 @@
 
 namespace lockmark::cli {
 namespace {
+
+int print_scenario_names() {
+  auto names = distinct(workloads::fault_catalogue(), &workloads::scenario::name);
+  std::ranges::sort(names);
+  const std::size_t rows = (names.size() + 1) / 2;
+  names.resize(2 * rows);
+  for (std::size_t r = 0; r < rows; ++r) fmt::print("{:<30}{}\n", names[r], names[rows + r]);
+  fmt::print(
+      "\n--verbose describes these scenarios. To run one:\n"
+      "  lockmark faults holder_paused --locks redis/lua\n");
+  return 0;
+}
 
 std::vector<std::string_view> known_scenarios() {
   return distinct(workloads::fault_catalogue(), &workloads::scenario::name);
@@ -157,7 +170,9 @@ report::output open_faults(const std::filesystem::path& file) {
 }
 
 int run_faults(const context& c, const fault_request& g) {
-  if (g.scenarios.empty()) return print_scenarios();
+  if (g.scenarios.empty()) {
+    return is_brief(stdout, g.output.verbose) ? print_scenario_names() : print_scenarios();
+  }
   runner runs(c, g, "faults", g.output.out);
   return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, g, runs); });
 }
