@@ -35,6 +35,7 @@ class run_evidence {
     read_progress();
     if (is_complete()) {
       read_validity();
+      read_grants();
       read_errors();
       read_reservations();
     }
@@ -132,7 +133,7 @@ class run_evidence {
     } else if (at("/verdict/progress/state") == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && count("/counts/granted") == 0) {
-      found_.leave_open(kind::progress, "no attempt was granted");
+      found_.leave_open(kind::progress, {"verdict_no_grant", {}});
     } else if (const std::optional<double> gap_s = unexplained_gap_s()) {
       found_.leave_open(kind::progress, {"verdict_gap", {fmt::format("{:.1f}", *gap_s)}});
     } else if (is_complete()) {
@@ -175,6 +176,13 @@ class run_evidence {
     if (const auto starved = reason("starved")) return *starved;
     if (of == kind::valid_timings) return first_reason();
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
+  }
+
+  // Without a grant, there is no throughput or latency to pass. A fault may stop all grants, and a
+  // standby job's only grant may precede the measurement.
+  void read_grants() {
+    if (count("/counts/granted") > 0 || !at("/faults").empty() || !at("/standby").is_null()) return;
+    found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
   }
 
   void read_errors() {

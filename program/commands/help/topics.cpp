@@ -198,7 +198,8 @@ std::string help_on(std::string_view typed) {
   std::string name = topic_name(typed);
   if (is_one_of(name, "none best-effort lease+token session transaction undeclared"))
     name = "safety";
-  if (is_one_of(name, "latency peak-tps total-tps pooled-p99")) name = "metrics";
+  if (name == "starvation") name = "hand-off";
+  if (is_one_of(name, "attempts latency peak-tps total-tps pooled-p99")) name = "metrics";
   for (const topic& t : topics()) {
     if (t.name != name && t.name != name + "s") continue;
     return fmt::format("{}\n\n{}\n", t.title, joined(paragraphs_of(t), {}, "\n"));

@@ -11,7 +11,7 @@ constexpr std::string_view about_validity = "The measurement";
 constexpr std::string_view about_gate = "gate";
 constexpr std::string_view about_capacity = "capacity";
 constexpr std::string_view about_step = "A capacity step";
-constexpr std::string_view about_tables = "Two tables";
+constexpr std::string_view about_tables = "Tables";
 constexpr std::string_view about_audit = "A case of audit";
 constexpr std::string_view about_claims = "claims";
 constexpr std::string_view about_doctor = "A check of doctor";
@@ -28,9 +28,9 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "lockmark could not finish, for example because a server was unreachable, or capacity found "
      "no rate that meets the objective. Exit status 2."},
     {about_overall, "UNDECIDED",
-     "The command ended early, or a limit could not be judged because of noise or too few samples. "
-     "Measure for longer or on a quieter machine. Exit status 3."},
-    {about_exclusion, "held,safe",
+     "The command ended early, no attempt was granted, or a limit could not be judged because of "
+     "noise or too few samples. Fix the reported cause and measure again. Exit status 3."},
+    {about_exclusion, "held,safe,exclusion,mutual exclusion",
      "Clients competed for a key, and no safety violation was observed. This is no proof that the "
      "lock survives other faults: run lockmark audit or lockmark faults."},
     {about_exclusion, "NOT HELD,violated,violation",
@@ -87,6 +87,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_step, "passes", "The latency objective was met at this step's rate."},
     {about_step, "fails", "The objective was missed, or the lock did not keep up with the rate."},
     {about_step, "undecided", "The step had too few attempts, or was too close to the objective."},
+    {about_tables, "tie,level", "A lock's median is within the range of the best lock's runs."},
     {about_tables, "better", "The second table is better by more than its runs vary."},
     {about_tables, "worse",
      "The second table is worse by more than its runs vary. Confirm it with lockmark gate."},
@@ -97,7 +98,8 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_audit, "LIMIT",
      "A weakness of every lock of this kind, such as a paused holder that outlives its lease. It "
      "is no bug in the client."},
-    {about_audit, "SKIP", "The case does not apply to this lock, or its fault did not take place."},
+    {about_audit, "SKIP,skipped",
+     "The case does not apply to this lock, or its fault did not take place."},
     {about_audit, "INCONCLUSIVE",
      "The case could not be judged, for example because the machine stalled. If too many cannot, "
      "the audit exits with status 3."},
@@ -106,7 +108,8 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_claims, "depends",
      "The claim is true under some of the tested conditions and false under others."},
     {about_claims, "inconclusive",
-     "The runs varied more than the locks differed, or some were INVALID. --full makes more runs."},
+     "The runs varied more than the locks differed, were INVALID, or gave only bounds (at least, "
+     "at most). Use --full or a quieter machine."},
     {about_doctor, "ok", "The check found no problem."},
     {about_doctor, "warning", "A run is possible, but this may affect its result."},
     {about_doctor, "failed", "Fix this before a run. Exit status 1."},

@@ -51,6 +51,14 @@ TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
   EXPECT_THAT(verdict_on(pausing.r).headline(), HasSubstr("no attempt was granted for 2.9 s"));
 }
 
+TEST(verdict_outputs, a_run_without_a_grant_does_not_pass) {
+  auto content = run::to_json(run::sample_run().r);
+  content["counts"]["granted"] = 0;
+  const verdicts::verdict v = row_of({"one", content}).verdict();
+  EXPECT_EQ(v.headline(), "UNDECIDED: no attempt was granted");
+  EXPECT_EQ(v.exit_status(), 3);
+}
+
 TEST(verdict_outputs, a_crashed_run_is_neither_held_nor_valid) {
   run::sample_run s;
   s.r.end_as(run::ending::failed, "the driver threw");
