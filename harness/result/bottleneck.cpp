@@ -104,15 +104,23 @@ bool has_room_for_clients(const result& r, const wait_analysis& waits) {
   return !r.client && server_cpu_share(r).value_or(1) < idle_cpu_share;
 }
 
-bottleneck without_saturation(const result& r, const wait_analysis& waits) {
-  constexpr double tolerated_share = 0.01;
+double share_not_granted(const result& r) {
   const tally& n = r.totals.counts;
+  return static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
+         static_cast<double>(n.attempts());
+}
+
+// An overloaded lock drops attempts, which needs no other explanation.
+bool fails_without_overload(const result& r) {
+  constexpr double tolerated_share = 0.01;
+  return share_not_granted(r) >= tolerated_share && !r.verdict.saturated;
+}
+
+bottleneck without_saturation(const result& r, const wait_analysis& waits) {
   const bool has_kept_up = r.job.arrives_by_rate() && !r.verdict.saturated;
-  const double failed_share = static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
-                              static_cast<double>(n.attempts());
-  if (failed_share >= tolerated_share && !r.verdict.saturated) {
+  if (fails_without_overload(r)) {
     return {.kind = has_kept_up ? "none" : "unknown",
-            .advice = {"bottleneck_not_granted", {whole_percent(failed_share)}}};
+            .advice = {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};
   }
   if (has_kept_up) {
     const bool can_be_searched = !r.job.has_steps() && r.job.operations.empty() && r.job.burst == 0;
@@ -216,6 +224,11 @@ bool starvation_explains(const result& r, const bottleneck& found) {
          found.advice.id == "bottleneck_slower_under_load";
 }
 
+bottleneck starved_machine(const result& r) {
+  if (!fails_without_overload(r)) return {"load_generator", {"bottleneck_starved", {}}};
+  return {"load_generator", {"bottleneck_starved_failing", {whole_percent(share_not_granted(r))}}};
+}
+
 }  // namespace
 
 std::string_view bottleneck::resource() const {
@@ -246,9 +259,7 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   }
   const wait_analysis waits(r);
   bottleneck found = choose_bottleneck(r, waits);
-  if (starvation_explains(r, found)) {
-    found = {.kind = "load_generator", .advice = {"bottleneck_starved", {}}};
-  }
+  if (starvation_explains(r, found)) found = starved_machine(r);
   found.key_wait_share = waits.key_share();
   found.pool_wait_share = waits.pool_share();
   return found;

@@ -74,6 +74,23 @@ TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
   EXPECT_EQ(advice(), "bottleneck_hot_keys");
 }
 
+TEST_F(busy_clients, do_not_blame_their_refusals_on_a_starved_machine) {
+  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.found.waits.add({1, {0, 1e7, 0, 0}}, 10'000'000, 8000);
+  r.totals.counts[counter::refused_busy] = 2000;
+  EXPECT_EQ(advice(), "bottleneck_starved_failing");
+}
+
+TEST_F(busy_clients, that_reach_their_rate_are_not_promised_more_throughput) {
+  r.job.loop = config::loop_kind::open;
+  r.window_ns *= 2;
+  r.server = {{"cpu_us.a", 100'000}};
+  r.verdict.valid = r.verdict.saturated = true;
+  r.bottleneck = find_bottleneck(r);
+  apply_shortfalls(r);
+  EXPECT_EQ(r.bottleneck.value_or(bottleneck{}).advice.id, "bottleneck_clients_queued");
+}
+
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
   r.verdict.valid = r.verdict.saturated = true;

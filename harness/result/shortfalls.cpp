@@ -49,6 +49,9 @@ std::optional<message> explain_backlog(result& r) {
   const auto percent = [](double share) { return fmt::format("{:.3g}", 100 * share); };
   if (cause == "clients") {
     if (auto found = client_shortfall(r)) return found;
+    if (r.bottleneck->advice.id == "bottleneck_clients" && r.job.faults.empty()) {
+      r.bottleneck->advice = {"bottleneck_clients_queued", {percent(r.self.queued_share)}};
+    }
   } else if (r.self.unserved_share > tolerated_unserved_share) {
     return message{"generator_fell_behind", {percent(r.self.unserved_share)}};
   }
