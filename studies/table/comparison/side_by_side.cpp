@@ -360,10 +360,15 @@ class two_tables {
     const message counts{"sides_counts",
                          {std::to_string(count(change_kind::worse)), std::to_string(gains)}};
     std::vector<std::string> answers{
-        sentence_of({"sides_names", {sides_[0].name, sides_[1].name}}, in_),
-        sentence_of(counts, in_)};
-    if (std::ranges::any_of(sides_[0].table.rows, &row::failed)) {
-      answers.push_back(sentence_of({"sides_a_failed", {}}, in_));
+        sentence_of({"sides_names", {sides_[0].name, sides_[1].name}}, in_)};
+    const auto has_failed = [](const table_side& side) {
+      return std::ranges::any_of(side.table.rows, &row::failed);
+    };
+    // "0 worse" would read as good news.
+    if (!has_failed(sides_[1])) answers.push_back(sentence_of(counts, in_));
+    for (const table_side& side : sides_) {
+      if (has_failed(side))
+        answers.push_back(sentence_of({"sides_any_failed", {side.letter}}, in_));
     }
     if (!differences(in_).empty()) answers.push_back(sentence_of({"sides_differ", {}}, in_));
     add_short_verdict(sides_[1].table.rows, {"sides_none_worse", {}}, answers, to);

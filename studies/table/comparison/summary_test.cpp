@@ -86,6 +86,8 @@ TEST(brief_table, shows_the_success_rate_of_a_winner_that_often_fails) {
   c.rows.back()["success_rate"] = {0.6};
   EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nlock [^\n]* success rate"),
                                    HasSubstr("etcd/mutex; the success rate of etcd/mutex is")));
+  EXPECT_THAT(render(output_of(c, language::english, false), "md"),
+              HasSubstr("at a success rate of 60"));
 }
 
 TEST(brief_table, names_no_certain_winner_after_one_close_run) {
@@ -140,6 +142,13 @@ TEST(brief_table, of_runs_counts_the_findings_that_it_omits) {
   EXPECT_THAT(one_screen(output_of_runs(all_kinds(), language::english, false)),
               AllOf(HasSubstr("\nNOT HELD: mysql/for_update"), HasSubstr("debug build"),
                     HasSubstr("Other findings: 1."), HasSubstr("load generator")));
+}
+
+TEST(brief_table, of_two_tables_names_the_side_with_a_violation) {
+  comparison broken = ten_locks();
+  broken.rows.back().obligations.refute(verdicts::kind::exclusion, "2 violations");
+  EXPECT_THAT(one_screen(side_by_side(ten_locks(), "old", broken, "new", language::english)),
+              AllOf(HasSubstr("In B, a lock did not hold"), Not(HasSubstr("0 worse"))));
 }
 
 TEST(brief_table, of_two_tables_starts_with_the_worst_change) {

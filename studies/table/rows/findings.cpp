@@ -43,8 +43,10 @@ row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
   return found;
 }
 
-std::string value_with_unit(const row& r, const figure& f) {
-  return r.cell(f.name) + (f.in == unit::rate ? " TPS" : "");
+std::string value_with_unit(const row& r, const figure& f, language in) {
+  const std::string value = r.cell(f.name) + (f.in == unit::rate ? " TPS" : "");
+  return often_fails(r) ? text_of({"table_at_success", {value, r.cell("success_rate")}}, in)
+                        : value;
 }
 
 // A row is level with the best one if its median is within the range of that row's runs.
@@ -276,7 +278,7 @@ void findings::add_notes(layout_parts& to) const {
 std::string findings::best_text(const row_refs& sorted, const figure& f) const {
   const row& best = *sorted.front();
   const row_refs level = level_with(&best, sorted, f);
-  const std::string value = value_with_unit(best, f);
+  const std::string value = value_with_unit(best, f, in_);
   std::string text = level.empty()
                          ? text_of({"table_best", {name(best), value}}, in_)
                          : text_of({"table_level", {name(best), value, names(level)}}, in_);
@@ -365,7 +367,7 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   for (const row* r : sorted) {
     if (r == guaranteed.front()) break;
     if (!mentioned.insert(missing_guarantee(*r)).second) continue;
-    add("table_faster", {name(*r), value_with_unit(*r, f), caveat(r)});
+    add("table_faster", {name(*r), value_with_unit(*r, f, in_), caveat(r)});
   }
 }
 
