@@ -12,6 +12,10 @@ judgement missing(std::string_view label) {
           fmt::format("experiment '{}' has no valid run with the required metric", label)};
 }
 
+std::string metric_words(const report::figure& f) {
+  return f.name == "tps" ? report::metric_label(f) : std::string(f.words);
+}
+
 void add(std::string& sentence, std::string_view separator, std::string more) {
   sentence += sentence.empty() ? more : fmt::format("{}{}", separator, more);
 }
@@ -32,7 +36,7 @@ judgement falls(const condition& c, const evidence& e) {
     }
     before = now;
   }
-  j.because = fmt::format("{}: {}", c.of->words, j.because);
+  j.because = fmt::format("{}: {}", metric_words(*c.of), j.because);
   return j;
 }
 
@@ -54,8 +58,8 @@ judgement is_steady(const condition& c, const evidence& e) {
   if (!second) return missing(c.labels[1]);
   const answer steady =
       below(second->least() / first->most(), second->most() / first->least(), c.limit);
-  return {steady, fmt::format("{}: {} = {}, {} = {}", c.of->words, c.labels[0], show(*first, *c.of),
-                              c.labels[1], show(*second, *c.of))};
+  return {steady, fmt::format("{}: {} = {}, {} = {}", metric_words(*c.of), c.labels[0],
+                              show(*first, *c.of), c.labels[1], show(*second, *c.of))};
 }
 
 answer is_within(const condition& c, double least, double most) {
@@ -73,7 +77,7 @@ judgement each_within(const condition& c, const evidence& e) {
     if (met == answer::refuted || j.is == answer::confirmed) j.is = met;
     add(j.because, ", ", fmt::format("{} = {}", label, show(*f, *c.of)));
   }
-  j.because = fmt::format("{}: {}", c.of->words, j.because);
+  j.because = fmt::format("{}: {}", metric_words(*c.of), j.because);
   return j;
 }
 

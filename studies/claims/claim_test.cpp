@@ -57,6 +57,18 @@ TEST(claims_falls, leaves_out_runs_that_were_not_finished) {
   EXPECT_EQ(judged({kind::falls, {"a", "b"}, &grants_per_s}, evidence(runs)), answer::confirmed);
 }
 
+TEST(claims_falls, a_bound_can_win_but_not_lose) {
+  const condition a_is_faster{kind::falls, {"a", "b"}, &grants_per_s};
+  runs_by_label runs{{"a", {run_with(30)}}, {"b", {run_with(20)}}};
+  runs["a"][0].content["verdict"]["bound"] = ">=";
+  EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::confirmed);
+  EXPECT_EQ(judged({kind::above, {"a"}, &grants_per_s, 100}, evidence(runs)), answer::inconclusive);
+  runs["b"][0].content["verdict"]["bound"] = ">=";
+  EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::inconclusive);
+  runs["b"].push_back(run_with(21));
+  EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::confirmed);
+}
+
 TEST(claims_falls, never_rests_on_an_invalid_run) {
   runs_by_label runs{{"a", {run_with(30)}}, {"b", {run_with(20)}}};
   runs["b"][0].content["verdict"].update({{"valid", false}, {"reasons", {"the host stalled"}}});
@@ -171,7 +183,7 @@ TEST(claims_judge, holds_the_explanation_against_the_runs) {
   const judgement j = judge(what, e);
   EXPECT_EQ(j.is, answer::confirmed);
   EXPECT_EQ(j.explained, answer::refuted);
-  EXPECT_EQ(j.explanation, "grants per second: b = 20.0/s");
+  EXPECT_EQ(j.explanation, "TPS: b = 20.0/s");
 }
 
 std::string refusal(std::string_view text) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/caveats.hpp"
 
 namespace lockmark::claims {
 namespace {
@@ -30,18 +31,22 @@ bool is_evidence(const report::recorded_run& r) {
   return took_place(r) || is_violated(r);
 }
 
-std::optional<figure> sorted(std::vector<double> values) {
-  if (values.empty()) return std::nullopt;
-  std::sort(values.begin(), values.end());
-  return figure{std::move(values)};
+// A gap or a recovery takes as long as a fault or a timeout, whatever the load generator's speed.
+bool is_bound_in(const report::recorded_run& r, const report::figure& what) {
+  if (what.name == "recovery" || what.name == "longest_gap") return false;
+  return !r.content.at("verdict").value("bound", json()).is_null() &&
+         report::affected_metrics_of(r.content).includes(what);
 }
 
 }  // namespace
 
 std::string show(const figure& f, const report::figure& of) {
   const auto one = [&of](double value) { return report::value_text(of, value); };
-  if (f.values.size() == 1) return one(f.median());
-  return fmt::format("{} ({} to {})", one(f.median()), one(f.least()), one(f.most()));
+  std::string median = one(f.median());
+  if (f.may_be_lower) median.insert(0, "at most ");
+  if (f.may_be_higher) median.insert(0, "at least ");
+  if (f.values.size() == 1) return median;
+  return fmt::format("{} ({} to {})", median, one(f.values.front()), one(f.values.back()));
 }
 
 const std::vector<report::recorded_run>& evidence::of_label(std::string_view label) const {
@@ -52,6 +57,7 @@ const std::vector<report::recorded_run>& evidence::of_label(std::string_view lab
 
 std::optional<figure> evidence::of(std::string_view label, const report::figure& what) const {
   std::vector<double> values;
+  bool all_are_bounds = true;
   for (const auto& r : of_label(label)) {
     const bool is_timed = what.in == report::unit::time || what.in == report::unit::rate ||
                           what.name == "success_rate";
@@ -59,8 +65,13 @@ std::optional<figure> evidence::of(std::string_view label, const report::figure&
     const auto read = report::read_figure(what, r.content);
     if (!read.value) return std::nullopt;
     values.push_back(*read.value);
+    all_are_bounds = all_are_bounds && is_bound_in(r, what);
   }
-  return sorted(std::move(values));
+  if (values.empty()) return std::nullopt;
+  std::ranges::sort(values);
+  return figure{.values = std::move(values),
+                .may_be_lower = all_are_bounds && what.in == report::unit::time,
+                .may_be_higher = all_are_bounds && what.in == report::unit::rate};
 }
 
 std::uint64_t evidence::violated_runs(std::string_view label) const {

@@ -1,6 +1,7 @@
 // The results of one claim's runs, and comparisons that guard against chance.
 #pragma once
 
+#include <cmath>
 #include <functional>
 #include <map>
 #include <optional>
@@ -19,8 +20,11 @@ using runs_by_label = std::map<std::string, std::vector<report::recorded_run>, s
 // A figure of several runs of one experiment.
 struct figure {
   std::vector<double> values;  // sorted
-  double least() const { return values.front(); }
-  double most() const { return values.back(); }
+  // The load generator or its host limited every run, so the true value may be any better one.
+  bool may_be_lower = false;
+  bool may_be_higher = false;
+  double least() const { return may_be_lower ? 0 : values.front(); }
+  double most() const { return may_be_higher ? HUGE_VAL : values.back(); }
   double median() const { return stats::median(values); }
 };
 
