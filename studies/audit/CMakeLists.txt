@@ -16,9 +16,10 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
-  SOURCES audit_command.cpp audit_subject.cpp proxy_check.cpp rerun_words.cpp report/accepted.cpp
-    report/findings.cpp report/html.cpp report/machine_formats.cpp report/output.cpp
-    report/shortened_trace.cpp report/summary.cpp report/text.cpp slow_requests.cpp
+  SOURCES audit_command.cpp audit_subject.cpp listing.cpp proxy_check.cpp rerun_words.cpp
+    report/accepted.cpp report/findings.cpp report/html.cpp report/machine_formats.cpp
+    report/output.cpp report/shortened_trace.cpp report/summary.cpp report/text.cpp
+    slow_requests.cpp
   USES lm_audit_cases lm_framing lm_runner)
 lockmark_templates(lm_audit lockmark::audit report)
 

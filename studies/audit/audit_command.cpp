@@ -33,6 +33,7 @@
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "studies/audit/audit_subject.hpp"
+#include "studies/audit/listing.hpp"
 #include "studies/audit/report/accepted.hpp"
 #include "studies/audit/report/formats.hpp"
 #include "studies/audit/rerun_words.hpp"
@@ -97,24 +98,6 @@ std::string rerun_command(const context& c, const audit_options& g, const std::s
   add("--session-timeout", g.session_timeout);
   add("--seed", g.seed == audit_options{}.seed ? "" : g.seed);
   return command;
-}
-
-int list_cases(const audit::audit_result& found, const std::string& format) {
-  nlohmann::ordered_json all = nlohmann::ordered_json::array();
-  for (const audit::case_result& c : found.cases) {
-    const std::string& reason = c.shown.finding;
-    all.push_back({{"id", c.id}, {"title", c.title}, {"skip_reason", reason}});
-    if (format == "json") continue;
-    fmt::print("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
-  }
-  if (format == "json") print_result(all.dump(2) + "\n");
-  return 0;
-}
-
-int list_without_server(const std::string& format) {
-  audit::audit_result all;
-  for (const audit::audit_case& c : audit::all_cases({})) all.cases.push_back({c.id, c.title});
-  return list_cases(all, format);
 }
 
 task<void> read_server_versions(loop& l, driver& of, description& versions) {
@@ -233,8 +216,11 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
 }  // namespace
 
 int run_audit(const context& c, const audit_options& g) {
+  if (g.target().empty() && g.plan.lists_only) {
+    list_cases(cases_without_server(g), g);
+    return 0;
+  }
   if (g.target().empty()) {
-    if (g.plan.lists_only) return list_without_server(g.output.format);
     throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
   }
   check_settings(g.set);
@@ -264,7 +250,10 @@ int run_audit(const context& c, const audit_options& g) {
     if (junit) junit.write(report::junit_xml(with_junit_names({error}, g.saved)));
     throw;
   }
-  if (g.plan.lists_only) return list_cases(result, g.output.format);
+  if (g.plan.lists_only) {
+    list_cases(result.cases, g);
+    return 0;
+  }
 
   audit::apply_accepted(result, accepted);
   const bool is_verbose = g.output.verbose || result.cases.size() == 1;
@@ -278,7 +267,7 @@ int run_audit(const context& c, const audit_options& g) {
   print_result(g.output.format == "junit" ? junit_text(page, g.saved)
                                           : rendered(page, g.output.format, is_verbose));
   if (is_saved && !g.output.quiet)
-    fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
+    fmt::print(stderr, "Report: {}\n", (folder / "audit.html").string());
   return verdicts::conclude(page.obligations).exit_status();
 }
 

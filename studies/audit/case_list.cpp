@@ -24,9 +24,13 @@ bool is_selected(const std::string& glob, const std::string& id) {
 
 }  // namespace
 
-bool case_list::is_wanted(const std::string& id) const {
+bool selects_case(const std::vector<std::string>& globs, const std::string& id) {
   const auto selects = [&id](const std::string& glob) { return is_selected(glob, id); };
-  return plan_.only.empty() || std::ranges::any_of(plan_.only, selects);
+  return globs.empty() || std::ranges::any_of(globs, selects);
+}
+
+bool case_list::is_wanted(const std::string& id) const {
+  return selects_case(plan_.only, id);
 }
 
 bool case_list::includes_search() const {

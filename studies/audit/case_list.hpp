@@ -12,6 +12,9 @@
 
 namespace lockmark::audit {
 
+// Whether these values of --case select the case. An empty list selects all cases.
+bool selects_case(const std::vector<std::string>& globs, const std::string& id);
+
 class case_list {
  public:
   case_list(bench& on, const audit_plan& plan) : bench_(on), plan_(plan) {}

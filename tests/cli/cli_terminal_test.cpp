@@ -149,6 +149,17 @@ TEST_F(progress, ends_with_a_coloured_verdict) {
   EXPECT_THAT(t.screen(), Not(HasSubstr(" left ")));  // the line is gone
 }
 
+TEST(lists, fit_one_screen) {
+  for (const char* command : {"audit --list", "audit --list --case 'exclusion.*'", "faults"}) {
+    const scratch dir;
+    const terminal t(dir, 80,
+                     fmt::format("echo TOP; {} {} && printf END", LOCKMARK_BINARY, command));
+    ASSERT_TRUE(t.shows(HasSubstr("END"))) << t.screen();
+    EXPECT_THAT(t.screen(),
+                AllOf(HasSubstr("TOP"), testing::ContainsRegex("exclusion|holder_paused")));
+  }
+}
+
 // A server that stops answering is named in red while the run still waits for it.
 TEST_F(progress, names_a_silent_server) {
   local::cluster servers = local::cluster::start("redis");

@@ -1,0 +1,74 @@
+#include "studies/audit/listing.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "runner/console/terminal.hpp"
+#include "studies/audit/case_list.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+std::string group_of_case(const audit::case_result& c) {
+  return c.id.substr(0, c.id.find('.'));
+}
+
+std::string case_groups_text(std::vector<audit::case_result> cases) {
+  const std::size_t skipped =
+      std::erase_if(cases, [](const auto& c) { return !c.shown.finding.empty(); });
+  constexpr std::string_view line = "{:<12}  {:>5}  {}\n";
+  std::string text = fmt::format(line, "group", "cases", "example");
+  for (const std::string& group : distinct(cases, group_of_case)) {
+    text += fmt::format(line, group, std::ranges::count(cases, group, group_of_case),
+                        std::ranges::find(cases, group, group_of_case)->id);
+  }
+  if (skipped > 0) text += fmt::format("Skipped for this lock: {}.\n", counted(skipped, "case"));
+  return text + "\nAdd --case 'GROUP.*' to list the cases of a group, or --verbose to list all.\n";
+}
+
+std::string each_case_text(const std::vector<audit::case_result>& cases) {
+  std::string text;
+  for (const audit::case_result& c : cases) {
+    const std::string& reason = c.shown.finding;
+    text +=
+        fmt::format("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
+  }
+  return text;
+}
+
+std::string each_case_json(const std::vector<audit::case_result>& cases) {
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const audit::case_result& c : cases) {
+    all.push_back({{"id", c.id}, {"title", c.title}, {"skip_reason", c.shown.finding}});
+  }
+  return all.dump(2) + "\n";
+}
+
+}  // namespace
+
+void list_cases(const std::vector<audit::case_result>& cases, const audit_options& given) {
+  if (given.output.format == "json") {
+    print_result(each_case_json(cases));
+  } else if (given.plan.only.empty() && is_brief(stdout, given.output.verbose)) {
+    print_result(case_groups_text(cases));
+  } else {
+    print_result(each_case_text(cases));
+  }
+}
+
+std::vector<audit::case_result> cases_without_server(const audit_options& given) {
+  std::vector<audit::case_result> cases;
+  for (const audit::audit_case& c : audit::all_cases({})) {
+    if (audit::selects_case(given.plan.only, c.id)) cases.push_back({c.id, c.title});
+  }
+  if (cases.empty()) {
+    fmt::print(stderr, "No case matches --case. Add --on for the cases that depend on a lock.\n");
+  }
+  return cases;
+}
+
+}  // namespace lockmark::cli
