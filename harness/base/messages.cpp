@@ -388,6 +388,10 @@ constexpr auto sentences = std::to_array<sentence>({
              "session can take {} s to expire; shorten that timeout or run for longer",
              "进展未确认：键 {} 在 {} s 后仍被锁定，但租约或会话可解释 {} s；"
              "请将其缩短或延长运行时间"},
+    sentence{"progress_leaked",
+             "the lock leaks keys: key {} stayed locked for {} s without a holder, until its lease "
+             "expired",
+             "锁泄漏了键：键 {} 无人持有却被锁定 {} s，直到租约到期"},
     sentence{"progress_undecided", "progress unknown: key {} may still be locked ({})",
              "进展未确认：键 {} 可能仍被锁定（{}）"},
     sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",

@@ -88,7 +88,7 @@ TEST_F(busy_clients, that_reach_their_rate_are_not_promised_more_throughput) {
   r.verdict.valid = r.verdict.saturated = true;
   r.bottleneck = find_bottleneck(r);
   apply_shortfalls(r);
-  EXPECT_EQ(r.bottleneck.value_or(bottleneck{}).advice.id, "bottleneck_clients_queued");
+  EXPECT_EQ(r.bottleneck ? r.bottleneck->advice.id : "", "bottleneck_clients_queued");
 }
 
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {

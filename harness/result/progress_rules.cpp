@@ -130,7 +130,8 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
   const bool freed_by_expiry = blocked_until >= released + longest_option_ + slowest_handoff &&
                                blocked_until >= granted + run_.job.lease * 4 / 5 &&
                                blocked_until <= leak_expires(k) + overslept;
-  if (!k.reentered || !has_.has(feature::lease) || !freed_by_expiry) return std::nullopt;
+  if (!has_.has(feature::lease) || !freed_by_expiry) return std::nullopt;
+  if (!k.reentered) return leaked_until_expiry(k);
   // A waiter that may have slept through its retry pause does not show that the key was locked.
   const duration pause = std::max(run_.job.retry.least, run_.job.retry.greatest);
   if (k.retry_from_ns != 0 && blocked_until < from_ns(k.retry_from_ns) + pause + slowest_handoff) {
@@ -143,6 +144,15 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
     return std::nullopt;
   }
   return overdue(leak);
+}
+
+// The key was not stuck, because its lease freed it. But if every call was confirmed, it should not
+// have needed the lease. A fair lock may keep a key for a waiter that gave up.
+std::optional<key_progress> progress_rules::leaked_until_expiry(const check::suspect_key& k) const {
+  const bool is_explained =
+      faulted_ || k.abandoned || run_.totals.errors.total() > 0 || has_.has(feature::fair);
+  if (is_explained || from_ns(k.blocked_until_ns) < since(k) + cleanup_delay) return std::nullopt;
+  return describe(k, progress_state::unconfirmed, "progress_leaked");
 }
 
 key_progress progress_rules::not_due(const check::suspect_key& k) const {

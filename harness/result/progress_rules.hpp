@@ -27,6 +27,7 @@ class progress_rules {
   key_progress undecided(const check::suspect_key& k, const std::string& reason) const;
 
  private:
+  std::optional<key_progress> leaked_until_expiry(const check::suspect_key& k) const;
   time_point since(const check::suspect_key& k) const;
   duration allowance(const check::suspect_key& k) const;
   key_progress describe(const check::suspect_key& k, progress_state state, const char* id) const;

@@ -243,6 +243,13 @@ TEST_F(verdicts, a_lease_explains_the_gap) {
   EXPECT_LT(took_, 10s);
 }
 
+TEST_F(verdicts, a_confirmed_release_that_frees_nothing_is_named_as_a_leak) {
+  d_.drops_release_at = 1s;
+  const result r = simulate(polling_, {"lease=30s"});
+  ASSERT_EQ(r.progress.state(), progress_state::unconfirmed);
+  EXPECT_THAT(text_of(r.progress.keys[0].summary), HasSubstr("leaks keys: key 0 stayed locked"));
+}
+
 TEST_F(verdicts, a_lock_without_expiry_is_expected_to_stick_only_after_a_lost_request) {
   lock_kind plain = polling_;
   plain.has = {};

@@ -262,7 +262,7 @@ class capacity_command_run {
     try {
       if (runner::is_interrupted()) throw study_ended("interrupted", 3);
       measure(index, found, made);
-    } catch (const client_hung& end) {
+    } catch (const client_broken& end) {
       found.search = {};
       found.server_search.reset();
       found.slows_down.reset();

@@ -125,7 +125,11 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
     throw study_ended(fmt::format("run {}: {}", name, why), v.exit_status());
   }
   if (const auto hung = run::hung_clients_of(done.result)) {
-    throw client_hung(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));
+    throw client_broken(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));
+  }
+  // A search may not return to a leaked key, and every run would wait for a lease to expire.
+  for (const run::key_progress& key : done.result.progress.keys) {
+    if (key.summary.id == "progress_leaked") throw client_broken(text_of(key.summary));
   }
   if (!done.result.shortfalls.empty()) {
     throw study_ended(

@@ -19,9 +19,9 @@ struct study_ended : std::runtime_error {
       : std::runtime_error(why), status(exit_status) {}
 };
 
-// A client that stops for good sustains no rate, so the searches so far are void.
-struct client_hung : study_ended {
-  explicit client_hung(const std::string& why) : study_ended(why, 3) {}
+// A client that hangs or leaks keys sustains no rate, so the searches so far are void.
+struct client_broken : study_ended {
+  explicit client_broken(const std::string& why) : study_ended(why, 3) {}
 };
 
 class capacity_runs {

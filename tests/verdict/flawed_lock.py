@@ -60,6 +60,8 @@ class FlawedLock(lockmark.Adapter):
     def release(self, owner, call):
         if self.flaw == "never_releases":
             return True
+        if self.flaw == "leaks" and next(self.releases) > 10:  # after the lock probe
+            return True
         released = self.redis("EVAL", RELEASE, "1", call.name, owner) == b":1\r\n"
         if self.flaw == "release_errors" and next(self.releases) % 50 == 0:
             raise RuntimeError("release failed")

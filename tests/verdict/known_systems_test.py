@@ -85,6 +85,10 @@ class Quick(Case):
             with self.subTest(command):
                 self.expect(1, ["STUCK"], *command, *flaw("never_releases"))
 
+    def test_a_lock_that_leaks_keys_gets_no_capacity_answer(self):
+        self.expect(3, ["UNKNOWN", "leaks keys"], "capacity", "many_keys", "--want", "50/s",
+                    "--slo", "p99<500ms", "--lease", "12s", *flaw("leaks"))
+
     def test_a_job_can_turn_the_probe_off(self):
         self.call("run", "contended", "--on", "memory:", *BRIEF, "--set", "probe=false")
         [run] = self.runs("runs")
