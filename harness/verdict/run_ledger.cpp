@@ -110,17 +110,23 @@ class run_evidence {
     if (result == "granted_twice") found_.refute(kind::exclusion, text);
   }
 
-  // A long time without any grant, in which attempts failed and which no fault or hold explains.
-  std::optional<double> unexplained_gap_s() const {
-    const std::uint64_t gap_ns = count("/longest_gap/length_ns");
-    const double gap_s = static_cast<double>(gap_ns) / 1e9;
+  double gap_s() const { return static_cast<double>(count("/longest_gap/length_ns")) / 1e9; }
+
+  // At a low rate, a gap may simply have no arrivals.
+  bool gap_may_be_idle() const {
+    constexpr double fewest_arrivals = 20;
+    return at("/run/loop") != "closed" && count("/counts/refused_deadline") == 0 &&
+           at("/run/window_s") > static_cast<double>(attempts_) * gap_s() / fewest_arrivals;
+  }
+
+  // A long time without any grant, in which attempts failed and which the job does not explain.
+  bool has_long_gap() const {
     const bool has_failures = count("/counts/attempts") > count("/counts/granted");
     const bool is_explained =
-        !at("/faults").empty() || 2 * count("/durations/hold/max_ns") > gap_ns ||
-        !at("/deadlocks").is_null() ||
+        2 * count("/durations/hold/max_ns") > count("/longest_gap/length_ns") ||
+        gap_may_be_idle() || !at("/deadlocks").is_null() ||
         at("/verdict/bottleneck/message/id") == "bottleneck_second_connection";
-    if (!is_complete() || !has_failures || is_explained || gap_s < 1) return std::nullopt;
-    return gap_s;
+    return is_complete() && has_failures && !is_explained && gap_s() >= 1;
   }
 
   void read_progress() {
@@ -134,8 +140,8 @@ class run_evidence {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, {"verdict_no_grant", {}});
-    } else if (const std::optional<double> gap_s = unexplained_gap_s()) {
-      found_.leave_open(kind::progress, {"verdict_gap", {fmt::format("{:.1f}", *gap_s)}});
+    } else if (has_long_gap() && at("/faults").empty()) {
+      found_.leave_open(kind::progress, {"verdict_gap", {fmt::format("{:.1f}", gap_s())}});
     } else if (is_complete()) {
       found_.prove(kind::progress, count("/counts/granted"));
     }
@@ -178,11 +184,39 @@ class run_evidence {
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
   }
 
-  // Without a grant, there is no throughput or latency to pass. A fault may stop all grants, and a
-  // standby job's only grant may precede the measurement.
+  // The time in the window from which no fault explains a lack of grants.
+  double recovered_at_s() const {
+    double latest = 0;
+    for (const auto& fault : at("/faults")) {
+      const auto recovery_ns = fault.value("recovery_ns", nlohmann::ordered_json());
+      if (!recovery_ns.is_number()) return HUGE_VAL;
+      const double length_s = std::max(fault.value("for_s", 0.0), recovery_ns.get<double>() / 1e9);
+      latest = std::max(latest, fault.value("at_s", 0.0) + length_s);
+    }
+    return latest;
+  }
+
+  // The longest gap lasted until the end of the window, and clients were refused a free key. The
+  // final probe may still get that key, because it is a new client.
+  bool stopped_granting() const {
+    const double began_s = static_cast<double>(count("/longest_gap/began_ns")) / 1e9;
+    const bool reaches_end = at("/run/window_s") < began_s + gap_s() + 0.001;
+    const bool was_refused =
+        count("/verdict/progress/suspect_keys") > 0 &&
+        (count("/counts/refused_deadline") > 0 || at("/verdict/bottleneck/kind") == "outage");
+    return has_long_gap() && reaches_end && was_refused && began_s >= recovered_at_s() &&
+           at("/verdict/progress/state") != "expected";
+  }
+
+  // A lock that grants nothing, or stops doing so, has no throughput or latency to pass with.
   void read_grants() {
-    if (count("/counts/granted") > 0 || !at("/faults").empty() || !at("/standby").is_null()) return;
-    found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
+    if (!at("/standby").is_null()) return;  // its only grant may precede the measurement
+    if (count("/counts/granted") == 0 && at("/faults").empty()) {
+      found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
+    } else if (stopped_granting()) {
+      found_.leave_open(kind::load_delivered,
+                        {"verdict_stopped_granting", {fmt::format("{:.1f}", gap_s())}});
+    }
   }
 
   void read_errors() {

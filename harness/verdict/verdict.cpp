@@ -64,6 +64,12 @@ bool is_untested(const obligation& o) {
   return o.why.id.starts_with("untested_");
 }
 
+// A reservation about the job or the machine, which must not hide one about the lock.
+bool is_routine(const obligation& o) {
+  if (grade_of(o) != grade::qualified || o.of == kind::progress) return false;
+  return o.is == state::unknown || o.of == kind::full_speed;
+}
+
 }  // namespace
 
 std::string_view name_of(grade g) {
@@ -142,7 +148,7 @@ verdict conclude(ledger obligations) {
   std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
     // "INVALID" says more than "UNDECIDED".
     const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown;
-    return std::tuple(grade_of(o), has_no_reason(o), is_open);
+    return std::tuple(grade_of(o), has_no_reason(o), is_open, is_routine(o));
   });
   if (!v.findings_.empty()) {
     // Obligations that were never reached follow from the deciding one, and add nothing to it.

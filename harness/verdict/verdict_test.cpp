@@ -80,5 +80,13 @@ TEST(ledger, different_code_is_invalid_and_not_an_error) {
   EXPECT_EQ(conclude(ledger_of_error("on b: INVALID, different code: x.py")).exit_status(), 3);
 }
 
+TEST(reservations, about_the_lock_come_before_those_about_the_job) {
+  ledger found;
+  found.prove(kind::completed, 1);
+  found.leave_open(kind::exclusion, {"untested_one_client", {}});
+  found.leave_open(kind::progress, "a long gap");
+  EXPECT_EQ(conclude(found).reason(), "a long gap");
+}
+
 }  // namespace
 }  // namespace lockmark::verdicts

@@ -20,6 +20,7 @@ run::result held() {
   run::result r;
   r.how = run::ending::complete;
   r.verdict.valid = true;
+  r.totals.counts[run::counter::granted] = 1;
   return r;
 }
 

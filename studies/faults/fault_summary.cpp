@@ -45,7 +45,9 @@ cell_result result_of(const fault_cell& c) {
   if (c.violated > 0) return cell_result::violated;
   if (c.stuck > 0) return cell_result::stuck;
   if (c.untested == c.runs) return cell_result::untested;
-  if (c.safe < c.runs) return cell_result::partial;
+  if (c.safe < c.runs ||
+      c.obligations.has(verdicts::kind::load_delivered, verdicts::state::unknown))
+    return cell_result::partial;
   if (c.stuck_expected > 0) return cell_result::blocked;
   return verdicts::conclude(c.obligations).is_green() ? cell_result::safe : cell_result::reserved;
 }

@@ -6,6 +6,7 @@
 #include "harness/report/run_text.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
+#include "harness/verdict/run_ledger.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/table.hpp"
@@ -57,6 +58,22 @@ TEST(verdict_outputs, a_run_without_a_grant_does_not_pass) {
   const verdicts::verdict v = row_of({"one", content}).verdict();
   EXPECT_EQ(v.headline(), "UNDECIDED: no attempt was granted");
   EXPECT_EQ(v.exit_status(), 3);
+}
+
+TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_explains_it) {
+  auto content = run::to_json(run::sample_run().r);
+  content["run"]["window_s"] = 20;
+  content["counts"]["refused_deadline"] = 300;
+  content["verdict"]["progress"]["suspect_keys"] = 1;
+  const auto verdict = [&content] { return verdicts::conclude(verdicts::ledger_of_run(content)); };
+  content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 10e9}};
+  EXPECT_EQ(verdict().exit_status(), 0);
+  content["longest_gap"]["length_ns"] = 15e9;
+  EXPECT_THAT(verdict().headline(), HasSubstr("UNDECIDED: grants stopped 15.0 s before the end"));
+  content["faults"].push_back({{"at_s", 1}, {"for_s", 0}, {"recovery_ns", 2e9}});
+  EXPECT_EQ(verdict().exit_status(), 3);
+  content["faults"][0]["recovery_ns"] = nullptr;
+  EXPECT_EQ(verdict().exit_status(), 0);
 }
 
 TEST(verdict_outputs, a_crashed_run_is_neither_held_nor_valid) {
