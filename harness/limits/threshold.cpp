@@ -81,6 +81,16 @@ std::optional<std::string> broken_by_lower_percentile(const threshold& t, const 
   return std::nullopt;
 }
 
+// The most attempts that the whole run will have, if its rate is constant. A closed loop makes any
+// number of them once its lock gets faster.
+std::optional<double> planned_attempts(const run::live_view& so_far, double made) {
+  const config::job& job = so_far.known.job;
+  if (so_far.offered_per_s <= 0 || job.has_timeline()) return std::nullopt;
+  const bool may_run_longer = so_far.found.transfers < job.stop_owner_changes;
+  const double length_s = to_seconds(may_run_longer ? job.stop_at_most : job.stop_duration);
+  return std::max({made, static_cast<double>(job.stop_samples), so_far.offered_per_s * length_s});
+}
+
 }  // namespace
 
 bool threshold::is_broken_by(double value) const {
@@ -174,7 +184,10 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
       so_far.totals.all_attempts(run::series::response, so_far.known.job.shortest_wait());
   const auto n = static_cast<double>(all.count());
   if (!stats::is_supported(f.q, all.count())) return false;
-  const double low = f.q - 5 * std::sqrt(f.q * (1 - f.q) / n);
+  const std::optional<double> planned = planned_attempts(so_far, n);
+  if (!planned) return false;
+  const double allowed_late = ((1 - f.q) * *planned) + (5 * std::sqrt(f.q * (1 - f.q) * *planned));
+  const double low = 1 - (allowed_late / n);
   if (low <= 0) return false;
   const stats::quantile_ns value = all.at_quantile(low);
   return t.is_broken_by(static_cast<double>(value.value_ns)) || value.censored;

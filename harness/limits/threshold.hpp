@@ -50,9 +50,9 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required =
 // have.
 std::optional<std::string> broken_by(const threshold& t, const report::recorded_run& run);
 
-// True if a run in progress is very unlikely to recover. For an upper limit of a quantile: so many
-// attempts lie beyond it that chance would do so once in millions (five standard errors). For
-// violations: at once. Other figures are judged at the end.
+// True if a run in progress cannot recover. For an upper limit of a quantile, the late attempts so
+// far are too many even for the whole run, by five standard errors. For violations, one is enough.
+// Other metrics, and quantiles without a constant rate, are judged at the end.
 bool is_lost(const threshold& t, const run::live_view& so_far);
 
 }  // namespace lockmark::gate

@@ -128,13 +128,14 @@ struct going_on {
   run::findings found;
 
   going_on(int attempts, int slow_every) {
+    known.job.stop_duration = std::chrono::seconds{100};
     for (int i = 1; i <= attempts; ++i) {
       totals[run::series::response].record(i % slow_every == 0 ? 1'000'000'000 : 1'000'000);
       ++totals.counts[run::counter::granted];
     }
   }
-  run::live_view view() const {
-    return {run::phase::measuring, known, totals, found, {}, 0, 0, 0, 0};
+  run::live_view view(double offered_per_s = 1) const {
+    return {run::phase::measuring, known, totals, found, {}, 0, 0, offered_per_s, 0};
   }
 };
 
@@ -146,6 +147,13 @@ TEST(threshold, is_lost_only_beyond_doubt) {
   EXPECT_FALSE(is_lost(of("p99>20ms"), going_on(100, 2).view()));
   EXPECT_FALSE(is_lost(of("p99<2s"), going_on(10'000, 50).view()));
   EXPECT_FALSE(is_lost(of("worst_p99>20ms"), going_on(10'000, 50).view()));
+}
+
+TEST(threshold, is_not_lost_while_the_rest_of_the_run_can_make_up_for_a_slow_start) {
+  const going_on all_slow(1'000, 1);
+  EXPECT_TRUE(is_lost(of("p90>20ms"), all_slow.view(50)));
+  EXPECT_FALSE(is_lost(of("p90>20ms"), all_slow.view(200)));
+  EXPECT_FALSE(is_lost(of("p90>20ms"), all_slow.view(0)));  // a closed loop
 }
 
 TEST(threshold, of_violations_is_lost_at_the_first_one) {

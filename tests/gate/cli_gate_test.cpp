@@ -204,7 +204,11 @@ TEST_F(gate_command, needs_enough_attempts_for_a_quantile) {
 // A run that breaks a limit fails, in JUnit as well; one that certainly will ends early.
 TEST_F(gate_command, limits_fail_a_run) {
   const words job{"run",
-                  "contended",
+                  "open_rate",
+                  "--rate",
+                  "100/s",
+                  "--keys",
+                  "one",
                   "--on",
                   "memory:",
                   "--set",
@@ -220,10 +224,10 @@ TEST_F(gate_command, limits_fail_a_run) {
                   "stop.at_most=20s"};
   const std::string junit = out("run.xml");
   const ended e = run(dir_.path(),
-                      job + words{"--fail", "p50>1ms", "--fail", "violations>0", "--junit", junit});
+                      job + words{"--fail", "p90>1ms", "--fail", "violations>0", "--junit", junit});
   EXPECT_EQ(e.status, 1) << e.err;
-  EXPECT_THAT(e.out, AllOf(HasSubstr("FAILED: p50 was "),
-                           HasSubstr(", which meets the failure condition p50>1ms"),
+  EXPECT_THAT(e.out, AllOf(HasSubstr("FAILED: p90 was "),
+                           HasSubstr(", which meets the failure condition p90>1ms"),
                            HasSubstr("ended early")));
   const auto result = read_json(only_folder(out()) / "run.json");
   EXPECT_LT(result.at("run").at("window_s").get<double>(), 15);
