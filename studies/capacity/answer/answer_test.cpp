@@ -5,6 +5,7 @@
 
 #include "harness/report/testing/rendered.hpp"
 #include "harness/trace/spool.hpp"
+#include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 
 namespace lockmark::capacity {
@@ -196,6 +197,14 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
     EXPECT_EQ(report::exit_status_of(output_of({study_json(f, {})})), e.required_status);
     EXPECT_THAT(report::render(output_of({study_json(f, {})}), "junit"), HasSubstr(e.junit));
   }
+}
+
+TEST(shards, stay_below_a_measured_limit_that_the_model_exceeds) {
+  findings f = question(200, "one", "30ms", "p90<100ms");
+  f.search = search_with_limit(f, 15);
+  f.search.conclusion = {.ending = search_ending::too_few_attempts, .limit = f.search.limit()};
+  ASSERT_GT(key_limit_per_s(f.demand), 17);
+  EXPECT_LE(200.0 / static_cast<double>(size_deployment(f, 200).shards), operating_share * 15);
 }
 
 }  // namespace

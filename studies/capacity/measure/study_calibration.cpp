@@ -55,6 +55,18 @@ double least_handoff_s(const observation& crowded, const observation& lone, doub
   return std::max(0.0, std::min(fast_s, call_s) - scheduling_noise_s);
 }
 
+// The mean over all attempts counts each failed one as the whole timeout, but a failed attempt
+// does not keep a key busy.
+bounds wait_of_granted(const observation& lone, duration timeout) {
+  bounds wait = bound_mean_wait_s(lone.against, doubt_shown);
+  if (lone.granted_share <= 0) return wait;
+  const double failed_s = (1 - lone.granted_share) * to_seconds(timeout);
+  for (double* seconds : {&wait.value, &wait.low, &wait.high}) {
+    *seconds = std::max(0.0, *seconds - failed_s) / lone.granted_share;
+  }
+  return wait;
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.bottleneck == "clients" || o.bottleneck == "server";
 }
@@ -198,7 +210,12 @@ bool study::measure_basics() {
     return false;
   }
   lone_per_s_ = alone.granted_per_s;
-  const bounds wait = bound_mean_wait_s(alone.against, doubt_shown);
+  if (alone.granted_share < enough_granted && apart_.granted_share < enough_granted) {
+    found_.notes.push_back(
+        fmt::format("Even without contention, {:.0f} % of the requests failed or were refused.",
+                    100 * (1 - apart_.granted_share)));
+  }
+  const bounds wait = wait_of_granted(alone, lone.wait);
   found_.lone_wait_s = wait.value;
   crowded_ = saturate(job_, {}, found_.search.saturated);
   if (!crowded_.transfer.empty()) {

@@ -69,6 +69,25 @@ class a_study : public testing::Test {
   bool is_external_ = false;
 };
 
+TEST_F(a_study, names_refusals_and_does_not_count_them_as_time_on_the_key) {
+  const settings s = usual("p90<100ms");
+  found_ = first_findings({}, open_job(), s);
+  const auto refusing = [&](const config::job& job, const std::string&, run::pacer* pacer) {
+    observation o = simulation_.run(job, s.objectives, pacer);
+    o.granted_share = 0.96;
+    for (stretches& all : o.against) {
+      for (stretch& part : all.parts) {
+        const double failed_s = 0.04 * static_cast<double>(part.attempts) * to_seconds(job.wait);
+        part.waiting = (0.96 * part.waiting) + (failed_s / all.part_s);
+      }
+    }
+    return o;
+  };
+  study(found_, open_job(), s, refusing, [](const probed*) {}).find_rate();
+  EXPECT_NEAR(found_.lone_wait_s, lone_s, 1e-6);
+  EXPECT_THAT(found_.notes, testing::Contains(HasSubstr("4 % of the requests failed")));
+}
+
 // One worker needs 5 ms for each grant, so p99<100ms holds up to 177/s.
 class a_slow_server : public a_study {
  protected:

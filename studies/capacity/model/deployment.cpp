@@ -77,6 +77,15 @@ double shorter_hold_s(const key_demand& keys, double rate_per_s, double share,
   return std::max(0.0, occupied_s - overhead_s);
 }
 
+// The model's limit for the keys, unless the search has ruled it out.
+double calculated_key_limit_per_s(const findings& f) {
+  const double modeled = key_limit_per_s(f.demand, overhead_of(f));
+  const std::optional<rate_interval> measured = f.search.limit();
+  const bool is_ruled_out = measured && measured->high < modeled && !f.search.blames_host() &&
+                            cause_of(f, f.search) == limit_cause::key;
+  return is_ruled_out ? measured->estimate : modeled;
+}
+
 // Splitting the keys n ways gives each part the load that the whole key has at an nth of the rate.
 void size_shards(const findings& f, deployment& d) {
   const lock_overhead lock = overhead_of(f);
@@ -85,7 +94,7 @@ void size_shards(const findings& f, deployment& d) {
       confirmed >= d.wanted_per_s || (confirmed > 0 && cause_of(f, f.search) == limit_cause::key);
   double unsplit_per_s = confirmed;
   if (!d.shards_are_measured) {
-    unsplit_per_s = std::max(confirmed, operating_share * key_limit_per_s(f.demand, lock));
+    unsplit_per_s = std::max(confirmed, operating_share * calculated_key_limit_per_s(f));
   }
   if (const double unseen = unseen_key_limit_per_s(f); unseen < unsplit_per_s) {
     unsplit_per_s = unseen;

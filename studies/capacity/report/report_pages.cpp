@@ -315,6 +315,10 @@ void add_curve(const json& study, report::sheet& to) {
   report::sheet_chart chart = latency_chart("Latency by request rate", study);
   chart.series = {objective_series(study, study), median_series(study)};
   if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
+  if (chart.series[0].points.empty()) {
+    chart.title += fmt::format(" (too few attempts for {})", chart.series[0].name);
+    chart.limit.reset();  // the median would seem to meet it
+  }
   if (chart.series[0].name == chart.series[1].name) chart.series.pop_back();
   add_zones(study, to.verdict, chart);
   report::sheet_section& section = to.add_section();

@@ -85,8 +85,9 @@ std::vector<std::string> confirmed_sentences(const json& study, bool is_brief) {
 std::vector<std::string> measured_sentences(const json& study, bool is_brief) {
   const std::string name = text_at(study, "name");
   if (const json& failure = look(study, {"lock_failure"}); failure.is_object()) {
-    return {fmt::format("{} failed, so it has no capacity to plan with.", name),
-            text_at(failure, "message")};
+    std::string failed = fmt::format("{} failed, so it has no capacity to plan with.", name);
+    if (is_brief && !verdict_of(study).empty()) return {failed};  // the answer has the reason
+    return {failed, text_at(failure, "message")};
   }
   if (look(study, {"highest_rate_per_s"}).is_object()) return confirmed_sentences(study, is_brief);
   const json& why = look(study, {"unconfirmed"});
