@@ -1,5 +1,7 @@
 #include "studies/gate/evidence/candidate_checks.hpp"
 
+#include <functional>
+
 #include "harness/base/strings.hpp"
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/formats.hpp"
@@ -55,6 +57,11 @@ void record_comparison(decision how, const char* subject, const std::string& tex
   to.record({.of = verdicts::kind::no_regression, .subject = subject, .is = is, .why = text});
 }
 
+// The gate's table has medians, which these findings would seem to contradict.
+bool is_about_one_block(const verdicts::obligation& o) {
+  return o.why.id == "verdict_no_grant" || o.why.id == "verdict_few_granted";
+}
+
 }  // namespace
 
 candidate_checks::candidate_checks(const std::vector<threshold>& limits) {
@@ -65,8 +72,10 @@ void candidate_checks::see_candidate(const report::recorded_run& run) {
   using verdicts::kind;
   const report::row summary = report::row_of(run);
   if (summary.complete || summary.failed()) {
-    of_lock_.add(summary.obligations.only(
-        {kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors, kind::advisory}));
+    const verdicts::ledger found = summary.obligations.only(
+        {kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors, kind::advisory});
+    of_lock_.add(found.where(std::not_fn(is_about_one_block)));
+    of_lock_.add(found.where(is_about_one_block), "in a block of the candidate");
   }
   if (!summary.complete) return;
   errors_.add_to_candidate(errors_in(summary, run));

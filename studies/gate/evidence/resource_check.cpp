@@ -36,6 +36,7 @@ void resource_check::see(const report::recorded_run& run, bool is_candidate) {
       h.carried = 0;
     }
     h.levels.push_back(h.carried + whole_at(use, "peak"));
+    h.peak_by_process[process] = std::max(h.peak_by_process[process], h.levels.back());
     h.carried += whole_at(use, "end");
   }
 }
@@ -53,7 +54,10 @@ void resource_check::judge(const sides& seen, resource_comparison& found) const 
   const history& own = seen.candidate;
   const std::int64_t limit = (2 * found.baseline.peak) + clients_ + own_connections;
   const auto is_excessive = [limit](std::int64_t level) { return level > limit; };
-  const bool has_excess = std::ranges::count_if(own.levels, is_excessive) >= fewest_blocks;
+  const auto processes_with_excess = std::ranges::count_if(
+      own.peak_by_process, is_excessive, [](const auto& process) { return process.second; });
+  const bool has_excess =
+      std::ranges::count_if(own.levels, is_excessive) >= fewest_blocks && processes_with_excess > 1;
   // In an open loop, a pool may take many blocks to reach one connection for each client.
   const bool may_be_filling =
       !is_closed_loop_ && found.candidate.peak <= clients_ + own_connections;

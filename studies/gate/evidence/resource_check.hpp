@@ -5,8 +5,8 @@
 // reasons:
 //
 //  * Excess. In three blocks, its level is more than twice the baseline's highest, plus one for
-//  each
-//    client.
+//    each client. Another program that connects raises the level of one process for good, so the
+//    excess must show in two processes.
 //  * A leak. Its level rises in most blocks after a process's first, and the baseline's does not.
 //
 // A process that leaks in the background also does so during the other side's blocks. If the level
@@ -48,6 +48,7 @@ class resource_check {
     std::string process;
     std::int64_t carried = 0;          // by that process from its earlier blocks
     std::vector<std::int64_t> levels;  // the peak in each block
+    std::map<std::string, std::int64_t> peak_by_process;
     std::int64_t growth = 0;
     std::int64_t later_blocks = 0;
     std::int64_t rising_blocks = 0;

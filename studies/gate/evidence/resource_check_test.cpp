@@ -9,6 +9,7 @@ namespace {
 struct connecting {
   int at_start = 0;       // in the first block of a process
   int in_each_block = 0;  // and never closed
+  int by_others = 0;      // in the very first block
 };
 
 // Four processes of four blocks for each side, with 8 clients.
@@ -16,7 +17,8 @@ std::string failure_with(connecting baseline, connecting candidate, const char* 
   resource_check check;
   for (int block = 0; block < 16; ++block) {
     const auto run_of = [&](const connecting& side) {
-      const int opened = (block % 4 == 0 ? side.at_start : 0) + side.in_each_block;
+      const int opened = (block % 4 == 0 ? side.at_start : 0) + side.in_each_block +
+                         (block == 0 ? side.by_others : 0);
       nlohmann::ordered_json content;
       content["run"] = {{"id", block / 4},
                         {"complete", true},
@@ -44,6 +46,10 @@ TEST(resource_check, fails_a_candidate_with_many_times_the_connections) {
 
 TEST(resource_check, cannot_tell_who_leaks_if_the_level_rises_in_all_blocks) {
   EXPECT_THAT(failure_with({8, 3}, {8, 3}), testing::HasSubstr("either side may leak"));
+}
+
+TEST(resource_check, does_not_blame_the_candidate_for_a_program_that_connects_once) {
+  EXPECT_EQ(failure_with({.at_start = 8}, {.at_start = 8, .by_others = 100}), "");
 }
 
 TEST(resource_check, fails_a_slow_leak) {
