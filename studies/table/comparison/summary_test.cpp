@@ -86,8 +86,31 @@ TEST(brief_table, shows_the_success_rate_of_a_winner_that_often_fails) {
   c.rows.back()["success_rate"] = {0.6};
   EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nlock [^\n]* success rate"),
                                    HasSubstr("etcd/mutex; the success rate of etcd/mutex is")));
+  c.rows.front()["success_rate"] = {0.6};
   EXPECT_THAT(render(output_of(c, language::english, false), "md"),
               HasSubstr("at a success rate of 60"));
+}
+
+TEST(brief_table, has_no_winner_that_broke_down_in_another_scenario) {
+  comparison c = ten_locks();
+  c.rows[2].obligations.refute(verdicts::kind::calls_answered, "pool exhausted");
+  EXPECT_THAT(one_screen(c), HasSubstr("on many keys: redis/set_nx_px"));
+}
+
+TEST(table_page, marks_a_lock_with_a_violation_in_its_charts) {
+  comparison c = ten_locks();
+  c.rows.back()["violations"] = {2};
+  c.rows.back().obligations.refute(verdicts::kind::exclusion, "2 violations");
+  EXPECT_THAT(render(output_of(c, language::english, false), "html"),
+              HasSubstr(">etcd/mutex (broken)</text>"));
+}
+
+TEST(brief_table, gives_a_reason_once) {
+  comparison c = ten_locks();
+  c.rows.back().obligations.refute(verdicts::kind::exclusion, "two holders");
+  c.rows.back().obligations.refute(verdicts::kind::lock_probe, "two holders");
+  EXPECT_THAT(one_screen(c),
+              AllOf(HasSubstr("two holders"), Not(ContainsRegex("holders.*holders"))));
 }
 
 TEST(brief_table, names_no_certain_winner_after_one_close_run) {
@@ -146,6 +169,7 @@ TEST(brief_table, of_runs_counts_the_findings_that_it_omits) {
 
 TEST(brief_table, of_two_tables_names_the_side_with_a_violation) {
   comparison broken = ten_locks();
+  broken.rows.back()["violations"] = {2};
   broken.rows.back().obligations.refute(verdicts::kind::exclusion, "2 violations");
   EXPECT_THAT(one_screen(side_by_side(ten_locks(), "old", broken, "new", language::english)),
               AllOf(HasSubstr("In B, a lock did not hold"), Not(HasSubstr("0 worse"))));

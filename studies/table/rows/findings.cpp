@@ -34,6 +34,14 @@ bool needs_numbered_note(const row& r, const message& m) {
          !m.id.starts_with("p50_") && !m.id.starts_with("pipe") && m.id != "drifting";
 }
 
+// A lock that broke down in one scenario wins no other.
+bool broke_down(const row* r) {
+  const verdicts::obligation* const open =
+      r->obligations.find(verdicts::kind::load_delivered, verdicts::state::unknown);
+  return r->obligations.has(verdicts::kind::calls_answered, verdicts::state::refuted) ||
+         (open != nullptr && open->why.id == "verdict_stopped_granting");
+}
+
 template <class Predicate>
 row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
   row_refs found;
@@ -142,8 +150,10 @@ std::string findings::name(const row& r) const {
 
 chart_series findings::series(const row& r) const {
   const auto backend = [](const row& of) { return of.lock.substr(0, of.lock.find('/')); };
+  const std::string label =
+      has_failed(r) ? text_of({"table_failed_label", {name(r)}}, in_) : name(r);
   // With only one backend, colors tell the locks apart instead.
-  return {.name = name(r), .family = distinct(rows_, backend).size() > 1 ? backend(r) : ""};
+  return {.name = label, .family = distinct(rows_, backend).size() > 1 ? backend(r) : ""};
 }
 
 std::string findings::names(const row_refs& rows) const {
@@ -292,8 +302,11 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
 row_refs findings::contenders(const row_refs& rows, const figure& f) const {
   const double sign = f.is == better::more ? -1 : 1;
   row_refs sorted = rows;
+  const auto broken =
+      distinct(rows_where(rows_, broke_down), [this](const row* r) { return name(*r); });
   std::erase_if(sorted, [&](const row* r) {
-    return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r);
+    return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r) ||
+           std::ranges::count(broken, name(*r)) > 0;
   });
   std::ranges::stable_sort(sorted, {},
                            [&](const row* r) { return sign * coordinate(r, f.name).value_or(0); });

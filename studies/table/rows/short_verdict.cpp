@@ -39,6 +39,7 @@ std::vector<std::string> finding_lines(const sheet& to) {
     const auto type = finding_type(left.front());
     const std::size_t alike =
         std::erase_if(left, [&type](const auto& o) { return finding_type(o) == type; });
+    std::erase_if(left, [&](const auto& o) { return finding_text(o, to) == text; });
     lines.push_back(
         alike == 1 ? text : text_of({"verdict_more", {text, with_separators(alike - 1)}}, to.in));
   }
