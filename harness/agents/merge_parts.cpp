@@ -83,6 +83,17 @@ void replay(part& p, const run_shape& shape) {
   if (!link.run_is_over()) link.give_up("the agent's saved results stop before the end of the run");
 }
 
+// Without an agent's results, its clients seem starved, and the keys that they held seem free.
+void drop_findings_about_all_clients(run::result& r) {
+  r.bottleneck.reset();
+  r.found.waits = {};
+  r.found.fairness = {};
+  r.found.grants_by_client.clear();
+  r.found.transfer.reset();
+  r.found.self_reacquire.reset();
+  r.found.coverage.key_time_share = 0;
+}
+
 }  // namespace
 
 struct parts::all {
@@ -289,6 +300,7 @@ run::result parts::merge(
   double cores = 0;
   for (const run::load_host& h : r.hosts) cores += h.cores;
   run::judge_run(r, std::max(1.0, cores));
+  if (known.size() < a.members.size()) drop_findings_about_all_clients(r);
   return r;
 }
 

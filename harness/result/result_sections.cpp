@@ -89,7 +89,8 @@ json fairness_section(const result& r) {
   j["grants_to_reacquire_median"] = of(f.reacquire_distance(), 0.5);
   j["bypass_p99"] = of(f.bypass(), 0.99);
   j["bypass_max"] = of(f.bypass(), 1);
-  j["longest_wait_ns"] = r.attempts() > 0 ? json(f.longest_wait_ns()) : json();
+  j["longest_wait_ns"] =
+      r.attempts() > 0 && !by_client.empty() ? json(f.longest_wait_ns()) : json();
   j["grants_per_client_min"] =
       by_client.empty() ? json() : json(*std::min_element(by_client.begin(), by_client.end()));
   j["grants_per_client_max"] =

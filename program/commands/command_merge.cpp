@@ -7,8 +7,8 @@
 #include "harness/agents/merge_parts.hpp"
 #include "harness/report/read.hpp"
 #include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
 #include "harness/result/folder.hpp"
+#include "program/commands/run_summary.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/console/terminal.hpp"
@@ -39,10 +39,12 @@ int merge(const context& c, const merge_options& g) {
     throw;
   }
   const report::recorded_run written{folder.path().filename().string(), folder.finish(r)};
-  fmt::print("{}",
-             report::run_summary_terminal(written, width_of(stdout), style_of(screen_of(stdout))));
-  fmt::print("run folder: {}\n", folder.path().string());
-  fmt::print(stderr, "lockmark: {}\n", r.why);
+  const bool is_short = is_brief(stdout, false);
+  print_result(run_report(c, written, folder.path(), "text", !is_short));
+  if (!is_short) {
+    print_result(fmt::format("run folder: {}\n", folder.path().string()));
+    print_message("lockmark: " + r.why);
+  }
   return report::row_of(written).verdict().exit_status();
 }
 

@@ -56,6 +56,11 @@ void lost_agents::expect_merged() {
   EXPECT_GT(granted, 50);
   // Each counted attempt was granted; of those at its end, some are on one side of it only.
   EXPECT_NEAR(granted, r["samples"].get<double>(), 40);
+  run(dir_.path(), {"merge", words.back(), "--out", (dir_ / "half").string()});
+  const auto half = read_json(only_folder(dir_ / "half") / "run.json");
+  EXPECT_EQ(half["verdict"]["bottleneck"], nullptr);
+  EXPECT_EQ(half["handoff"]["held_share"], nullptr);
+  EXPECT_EQ(half["fairness"]["jain_run"], nullptr);
   words.push_back(words.back());
   EXPECT_THAT(run(dir_.path(), words).err, HasSubstr("were given twice"));
   EXPECT_THAT(run(dir_.path(), {"merge", dir_.path().string()}).err,
