@@ -132,8 +132,8 @@ int clean_target(clean_options g) {
   if (!make_admin) {
     throw usage_error("this target keeps no data between runs; give the URL of a running server");
   }
-  fmt::print(stderr, "Looking for runs on {} and checking whether they are in progress...\n",
-             where.redacted);
+  print_message(fmt::format("Looking for runs on {} and checking whether they are in progress...",
+                            where.redacted));
   const real_clock clock;
   loop l{clock};
   const auto admin = make_admin(l);

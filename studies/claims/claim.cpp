@@ -164,7 +164,13 @@ std::string_view name_of(answer a) {
 
 judgement judge(const claim& what, const evidence& found) {
   judgement all = judge_all(what.true_if, what.partly, found);
-  if (std::string left_out = found.invalid_runs_text(); !left_out.empty()) {
+  const auto needs_timings = [](const condition& c) {
+    return c.of != nullptr || c.is == condition::kind::recovers;
+  };
+  const bool validity_matters = found.has_incomplete_run() ||
+                                std::ranges::any_of(what.true_if, needs_timings) ||
+                                std::ranges::any_of(what.explained_if, needs_timings);
+  if (std::string left_out = found.invalid_runs_text(); validity_matters && !left_out.empty()) {
     add(all.because, "; ", std::move(left_out));
   }
   if (what.explained_if.empty()) return all;

@@ -177,7 +177,7 @@ class fault_selector {
         std::ranges::any_of(workloads::fault_catalogue(), [&](const workloads::scenario& s) {
           return s.name == scenario && matches_any(s.locks, subject.lock->name);
         });
-    return is_for_clients ? "needs servers that the client or --topologies rules out"
+    return is_for_clients ? "needs servers that the client, --on or --topologies rules out"
                           : "depends on the commands of a built-in lock; use lockmark audit";
   }
 

@@ -114,7 +114,7 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
   runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
   if (trials.empty() || !is_brief(stderr, g.output.verbose)) {
-    for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));
+    for (const std::string& line : skipped) print_message("skipped for " + printable(line));
   }
   check_trials(g, trials, runs);
   series_progress& progress = runs.use_progress_bar();

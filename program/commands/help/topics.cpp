@@ -198,6 +198,7 @@ std::string help_on(std::string_view typed) {
   std::string name = topic_name(typed);
   if (is_one_of(name, "none best-effort lease+token session transaction undeclared"))
     name = "safety";
+  if (name == "limited-by-the-load-generator") name = "bounds";
   if (name == "starvation") name = "hand-off";
   if (is_one_of(name, "attempts latency peak-tps total-tps pooled-p99")) name = "metrics";
   for (const topic& t : topics()) {

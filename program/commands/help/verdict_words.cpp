@@ -17,26 +17,27 @@ constexpr std::string_view about_claims = "claims";
 constexpr std::string_view about_doctor = "A check of doctor";
 
 constexpr auto all_verdict_words = std::to_array<verdict_word>({
-    {about_overall, "PASS,PASSED",
+    {about_overall, "PASS,PASSED,通过",
      "Everything that you asked for was measured and met. Exit status 0."},
-    {about_overall, "PASS with reservations,safe with reservations,reservations,qualified",
+    {about_overall,
+     "PASS with reservations,safe with reservations,reservations,qualified,有保留地通过",
      "Nothing failed, but the result has a caveat, such as a busy machine or a few errors. Read "
      "the reason before you rely on it. Exit status 0."},
-    {about_overall, "FAILED,unmet limit",
+    {about_overall, "FAILED,unmet limit,未通过",
      "A --require or --fail limit was missed, or an audit found a bug. Exit status 1."},
-    {about_overall, "ERROR",
+    {about_overall, "ERROR,出错",
      "lockmark could not finish, for example because a server was unreachable, or capacity found "
      "no rate that meets the objective. Exit status 2."},
-    {about_overall, "UNDECIDED",
-     "The command ended early, no attempt was granted, or a limit could not be judged because of "
+    {about_overall, "UNDECIDED,未定",
+     "The command ended early, grants stopped for good, or a limit could not be judged because of "
      "noise or too few samples. Fix the reported cause and measure again. Exit status 3."},
     {about_exclusion, "held,safe,exclusion,mutual exclusion",
      "Clients competed for a key, and no safety violation was observed. This is no proof that the "
      "lock survives other faults: run lockmark audit or lockmark faults."},
-    {about_exclusion, "NOT HELD,violated,violation",
+    {about_exclusion, "NOT HELD,violated,violation,broken,未能互斥",
      "Two clients held the lock at once, an update was lost, or a fencing token did not increase. "
      "The HTML report shows the holders. Exit status 1."},
-    {about_exclusion, "STUCK",
+    {about_exclusion, "STUCK,broken,卡死",
      "Nobody held a key, but it could not be acquired, even after its lease or session should have "
      "expired. Exit status 1."},
     {about_exclusion, "stuck as expected",
@@ -56,7 +57,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_validity, "errors,in doubt",
      "Calls failed or had an unknown outcome. Without an injected fault, a few are a reservation, "
      "and 5 % make the run INVALID. Limits can name errors and error_rate."},
-    {about_validity, "INVALID,some INVALID",
+    {about_validity, "INVALID,some INVALID,not ranked,无效",
      "TPS and latency are unreliable because of host noise, errors or undelivered load. Violations "
      "still count. Fix the reported cause and measure again. Exit status 3, unless noise is the "
      "only cause and a run meets all its limits."},
@@ -66,13 +67,13 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_gate, "PASS",
      "No metric was found to be worse than its tolerance allows. --verbose shows which "
      "slowdowns the gate could have missed."},
-    {about_gate, "REGRESSION",
+    {about_gate, "REGRESSION,性能回退",
      "The candidate is worse than the baseline by more than the tolerance, misses a limit, has "
      "more errors or is unsafe. Exit status 1."},
     {about_gate, "WARNING",
      "The candidate is slower than the stored runs, but the machine may be the cause. Confirm it "
      "with --baseline. Exit status 0."},
-    {about_gate, "INCONCLUSIVE",
+    {about_gate, "INCONCLUSIVE,无法判断",
      "The measurements neither show nor rule out a regression. Use a quieter machine, a longer "
      "--block or a larger --tolerate. Exit status 3."},
     {about_gate, "stopped early",
@@ -85,8 +86,10 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "The search could not tell, for example because the load generator was the bottleneck. The "
      "answer gives the reason. Exit status 3 with --require."},
     {about_step, "passes", "The latency objective was met at this step's rate."},
-    {about_step, "fails", "The objective was missed, or the lock did not keep up with the rate."},
-    {about_step, "undecided", "The step had too few attempts, or was too close to the objective."},
+    {about_step, "fails,overloaded",
+     "The objective was missed, or the lock did not keep up with the rate."},
+    {about_step, "undecided,uncertain",
+     "The step had too few attempts, or was too close to the objective."},
     {about_tables, "tie,level", "A lock's median is within the range of the best lock's runs."},
     {about_tables, "better", "The second table is better by more than its runs vary."},
     {about_tables, "worse",
@@ -110,6 +113,8 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_claims, "inconclusive",
      "The runs varied more than the locks differed, were INVALID, or gave only bounds (at least, "
      "at most). Use --full or a quieter machine."},
+    {"clean", "abandoned", "The run has ended but left data on the server, which clean removes."},
+    {"clean", "in progress", "The run is still using its data, so clean keeps it."},
     {about_doctor, "ok", "The check found no problem."},
     {about_doctor, "warning", "A run is possible, but this may affect its result."},
     {about_doctor, "failed", "Fix this before a run. Exit status 1."},
