@@ -137,6 +137,13 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_starved_failing",
              "{} % of the attempts were not granted, and this machine was too busy to tell why",
              "{} % 的尝试未获得锁，本机过于繁忙，无法判断原因"},
+    sentence{"bottleneck_leak",
+             "leaked keys: check that a release or a failed acquire leaves no lock behind",
+             "键泄漏：请检查释放或获取失败后是否留下了锁"},
+    sentence{"bottleneck_lease_gaps",
+             "grants repeatedly paused for one lease ({}): some releases seem to leave the key "
+             "locked, or to wake no waiter",
+             "授予多次暂停一个租约的时长（{}）：部分释放似乎未解锁，或未唤醒等待者"},
     sentence{"bottleneck_clients_queued",
              "the rate was reached, but {} % of the attempts waited for an idle client. More "
              "--clients may lower the latency",

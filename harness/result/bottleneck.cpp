@@ -188,6 +188,7 @@ bottleneck choose_bottleneck(const result& r, const wait_analysis& waits) {
   if (auto found = find_deadlocks(r, waits.busy_ns())) return *found;
   // A burst has no steady state from which a fault's effect could be told apart.
   if (r.job.burst > 0 && !r.faults.empty()) return {"unknown", {"bottleneck_burst_with_fault", {}}};
+  if (auto found = find_leak(r)) return *found;
   if (auto found = find_outage(r, waits.busy_ns())) return *found;
   if (auto found = find_logged_errors(r)) return *found;
   if (auto found = refused_further_keys(r)) return *found;

@@ -91,6 +91,16 @@ TEST_F(busy_clients, that_reach_their_rate_are_not_promised_more_throughput) {
   EXPECT_EQ(r.bottleneck ? r.bottleneck->advice.id : "", "bottleneck_clients_queued");
 }
 
+TEST_F(busy_clients, that_often_wait_for_one_lease_point_to_a_leak) {
+  r.job.lease = std::chrono::milliseconds{200};
+  r.found.gaps.assign(3, {.length_ns = 202'000'000});
+  EXPECT_EQ(advice(), "bottleneck_server");  // nobody waited
+  r.found.idle_while_wanted_ns = 600'000'000;
+  EXPECT_EQ(advice(), "bottleneck_lease_gaps");
+  r.job.lease = std::chrono::seconds{1};
+  EXPECT_EQ(advice(), "bottleneck_server");
+}
+
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
   r.verdict.valid = r.verdict.saturated = true;

@@ -96,6 +96,27 @@ std::optional<bottleneck> find_logged_errors(const result& r) {
   return bottleneck{"errors", {"bottleneck_logged", {whole_percent(share)}}};
 }
 
+// The final probe finds a leak only if it outlasts the load. With a short lease, leaks show as gaps
+// between grants that are each about one lease long.
+std::optional<bottleneck> find_leak(const result& r) {
+  constexpr std::int64_t fewest_gaps = 3;
+  if (!r.progress.keys.empty() && r.progress.keys.front().summary.id == "progress_leaked") {
+    if (100 * r.totals.counts.not_granted() < r.attempts()) return std::nullopt;
+    return bottleneck{"outage", {"bottleneck_leak", {}}};
+  }
+  if (!r.job.faults.empty() || r.totals.errors.total() > 0) return std::nullopt;
+  const std::int64_t lease_ns = r.job.lease.count();
+  if (2 * r.totals[series::hold].max_ns() > lease_ns) return std::nullopt;
+  const auto count_gaps = [&r](std::int64_t from_ns, std::int64_t to_ns) {
+    return std::ranges::count_if(
+        r.found.gaps, [=](const gap& g) { return g.length_ns >= from_ns && g.length_ns <= to_ns; });
+  };
+  const std::int64_t gaps = count_gaps(lease_ns - (lease_ns / 20), lease_ns + (lease_ns / 10));
+  const bool is_pattern = gaps >= fewest_gaps && 2 * gaps > count_gaps(lease_ns / 2, r.window_ns);
+  if (!is_pattern || 2 * r.found.idle_while_wanted_ns < gaps * lease_ns) return std::nullopt;
+  return bottleneck{"outage", {"bottleneck_lease_gaps", {config::print_duration(r.job.lease)}}};
+}
+
 // Waiting for a server that does not answer looks like waiting for a key.
 std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   constexpr double shortest_outage_ns = 2e8;
@@ -117,6 +138,12 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   const bool is_long = 10 * gap_ns >= static_cast<double>(r.window_ns) || gap_ns >= 1e9;
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
     return outage(no_reply);
+
+  // A stage may have no arrivals, and a hold from the warm-up is not among the measured ones.
+  const bool had_waiters = 2 * static_cast<double>(r.found.idle_while_wanted_ns) >= stall_ns;
+  const bool was_held = r.job.key_count() == 1 && 10 * r.found.held_ns >= 9 * r.window_ns;
+  if (!had_waiters && (!r.job.stages.empty() || (was_held && n[counter::granted] == 0)))
+    return std::nullopt;
 
   const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
                               std::max(1.0, static_cast<double>(n[counter::granted]));

@@ -19,4 +19,7 @@ std::optional<bottleneck> find_logged_errors(const result& r);
 // `busy_ns`: see wait_analysis.
 std::optional<bottleneck> find_outage(const result& r, double busy_ns);
 
+// Keys that stayed locked until their lease expired.
+std::optional<bottleneck> find_leak(const result& r);
+
 }  // namespace lockmark::run

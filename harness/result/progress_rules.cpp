@@ -167,6 +167,8 @@ key_progress progress_rules::undecided(const check::suspect_key& k,
 }
 
 void add_finding(progress_verdict& to, key_progress found) {
+  const auto is_leak = [](const key_progress& k) { return k.summary.id == "progress_leaked"; };
+  if (is_leak(found) && std::ranges::any_of(to.keys, is_leak)) return;  // one example is enough
   const auto milder = [&](const key_progress& other) { return other.state < found.state; };
   const auto at = std::ranges::find_if(to.keys, milder);
   to.keys.insert(at, std::move(found));

@@ -110,23 +110,42 @@ class run_evidence {
     if (result == "granted_twice") found_.refute(kind::exclusion, text);
   }
 
-  double gap_s() const { return static_cast<double>(count("/longest_gap/length_ns")) / 1e9; }
-
-  // At a low rate, a gap may simply have no arrivals.
-  bool gap_may_be_idle() const {
-    constexpr double fewest_arrivals = 20;
-    return at("/run/loop") != "closed" && count("/counts/refused_deadline") == 0 &&
-           at("/run/window_s") > static_cast<double>(attempts_) * gap_s() / fewest_arrivals;
+  double window_s() const {
+    return at("/run/window_s").is_number() ? at("/run/window_s").get<double>() : 0;
   }
 
-  // A long time without any grant, in which attempts failed and which the job does not explain.
+  double gap_s() const { return static_cast<double>(count("/longest_gap/length_ns")) / 1e9; }
+
+  bool has_failures() const { return count("/counts/attempts") > count("/counts/granted"); }
+
+  // Clients waited for a free key for at least half as long as the gap.
+  bool gap_had_waiters() const {
+    const auto& share = at("/handoff/idle_while_wanted_share");
+    if (!share.is_number()) return count("/counts/refused_deadline") > 0;
+    const auto keys = static_cast<double>(count("/run/keys"));
+    return share.get<double>() * keys * window_s() >= gap_s() / 2;
+  }
+
+  // At a low rate or in a quiet stage, a gap may simply have no arrivals.
+  bool gap_may_be_idle() const {
+    constexpr double fewest_arrivals = 20;
+    const bool has_low_rate =
+        static_cast<double>(attempts_) * gap_s() < fewest_arrivals * window_s();
+    return (has_low_rate || !at("/stages").empty()) && !gap_had_waiters();
+  }
+
+  // A long time without any grant, which the job does not explain.
   bool has_long_gap() const {
-    const bool has_failures = count("/counts/attempts") > count("/counts/granted");
     const bool is_explained =
         2 * count("/durations/hold/max_ns") > count("/longest_gap/length_ns") ||
         gap_may_be_idle() || !at("/deadlocks").is_null() ||
         at("/verdict/bottleneck/message/id") == "bottleneck_second_connection";
-    return is_complete() && has_failures && !is_explained && gap_s() >= 1;
+    return is_complete() && !is_explained && gap_s() >= 1;
+  }
+
+  message gap_message() const {
+    return {stopped_granting() ? "verdict_stopped_granting" : "verdict_gap",
+            {fmt::format("{:.1f}", gap_s())}};
   }
 
   void read_progress() {
@@ -140,8 +159,10 @@ class run_evidence {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, {"verdict_no_grant", {}});
-    } else if (has_long_gap() && at("/faults").empty()) {
-      found_.leave_open(kind::progress, {"verdict_gap", {fmt::format("{:.1f}", gap_s())}});
+    } else if (has_long_gap() && has_failures() && at("/faults").empty()) {
+      found_.leave_open(kind::progress, gap_message());
+    } else if (at("/verdict/bottleneck/message/id") == "bottleneck_lease_gaps") {
+      found_.leave_open(kind::progress, saved_message(at("/verdict/bottleneck/message")));
     } else if (is_complete()) {
       found_.prove(kind::progress, count("/counts/granted"));
     }
@@ -200,12 +221,12 @@ class run_evidence {
   // final probe may still get that key, because it is a new client.
   bool stopped_granting() const {
     const double began_s = static_cast<double>(count("/longest_gap/began_ns")) / 1e9;
-    const bool reaches_end = at("/run/window_s") < began_s + gap_s() + 0.001;
-    const bool was_refused =
-        count("/verdict/progress/suspect_keys") > 0 &&
-        (count("/counts/refused_deadline") > 0 || at("/verdict/bottleneck/kind") == "outage");
-    return has_long_gap() && reaches_end && was_refused && began_s >= recovered_at_s() &&
-           at("/verdict/progress/state") != "expected";
+    const bool reaches_end = window_s() < began_s + gap_s() + 0.001;
+    const bool was_refused = has_failures() && count("/verdict/progress/suspect_keys") > 0;
+    const bool was_wanted = gap_had_waiters() || at("/verdict/bottleneck/kind") == "outage";
+    const bool is_explained =
+        began_s < recovered_at_s() || at("/verdict/progress/state") == "expected";
+    return has_long_gap() && reaches_end && was_refused && was_wanted && !is_explained;
   }
 
   // A lock that grants nothing, or stops doing so, has no throughput or latency to pass with.
@@ -214,8 +235,7 @@ class run_evidence {
     if (count("/counts/granted") == 0 && at("/faults").empty()) {
       found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
     } else if (stopped_granting()) {
-      found_.leave_open(kind::load_delivered,
-                        {"verdict_stopped_granting", {fmt::format("{:.1f}", gap_s())}});
+      found_.leave_open(kind::load_delivered, gap_message());
     }
   }
 

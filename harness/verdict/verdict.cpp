@@ -146,8 +146,9 @@ verdict conclude(ledger obligations) {
   v.findings_ = obligations.all();
   std::erase_if(v.findings_, [](const obligation& o) { return o.is == state::proven; });
   std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
-    // "INVALID" says more than "UNDECIDED".
-    const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown;
+    // "INVALID" says more than "UNDECIDED", unless the lock stopped granting.
+    const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown &&
+                         o.why.id != "verdict_stopped_granting";
     return std::tuple(grade_of(o), has_no_reason(o), is_open, is_routine(o));
   });
   if (!v.findings_.empty()) {

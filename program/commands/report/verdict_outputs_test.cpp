@@ -63,7 +63,7 @@ TEST(verdict_outputs, a_run_without_a_grant_does_not_pass) {
 TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_explains_it) {
   auto content = run::to_json(run::sample_run().r);
   content["run"]["window_s"] = 20;
-  content["counts"]["refused_deadline"] = 300;
+  content["handoff"]["idle_while_wanted_share"] = 0.75;
   content["verdict"]["progress"]["suspect_keys"] = 1;
   const auto verdict = [&content] { return verdicts::conclude(verdicts::ledger_of_run(content)); };
   content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 10e9}};
@@ -74,6 +74,20 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
   EXPECT_EQ(verdict().exit_status(), 3);
   content["faults"][0]["recovery_ns"] = nullptr;
   EXPECT_EQ(verdict().exit_status(), 0);
+}
+
+TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
+  auto content = run::to_json(run::sample_run().r);
+  content["run"].update({{"window_s", 20}, {"keys", 1}});
+  content["stages"].push_back("a stage whose rate is zero");
+  content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 15e9}};
+  const auto verdict = [&content] { return verdicts::conclude(verdicts::ledger_of_run(content)); };
+  content["handoff"]["idle_while_wanted_share"] = 0.01;
+  EXPECT_EQ(verdict().headline(), "PASS");
+  content["handoff"]["idle_while_wanted_share"] = 0.75;
+  EXPECT_EQ(verdict().exit_status(), 0);  // they may have slept between two tries
+  content["verdict"]["progress"]["suspect_keys"] = 1;
+  EXPECT_THAT(verdict().headline(), HasSubstr("UNDECIDED: grants stopped"));
 }
 
 TEST(verdict_outputs, a_crashed_run_is_neither_held_nor_valid) {
