@@ -199,6 +199,15 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
   }
 }
 
+TEST(shards, are_not_the_cure_for_requests_that_fail_without_contention) {
+  findings f = question(60, "one", "5ms", "p90<200ms");
+  f.search = search_with_limit(f, 24);
+  f.search.saturated.bottleneck = "hot_key";
+  f.search.always_failing_share = 0.03;
+  EXPECT_EQ(answer_to(f).value_or(answer{}).cause, "failures");
+  EXPECT_EQ(size_deployment(f, 60).shards, 1U);
+}
+
 TEST(shards, stay_below_a_measured_limit_that_the_model_exceeds) {
   findings f = question(200, "one", "30ms", "p90<100ms");
   f.search = search_with_limit(f, 15);

@@ -30,6 +30,13 @@ failed_requests failures_up_to(const search_findings& search, double per_s) {
   return sum;
 }
 
+answer failures_answer(double share) {
+  return {verdict::unknown, "failures",
+          fmt::format("{} of the requests failed or were refused, at low and high rates alike.",
+                      percent_text(share)),
+          "Find the cause with lockmark run, which shows the errors and refusals."};
+}
+
 answer slowdown_answer(const slowdown& s, bool is_external) {
   const std::string growth =
       fmt::format("During the search, an acquire that did not queue went from {} to {}",
@@ -162,6 +169,7 @@ std::string failures_text(const search_findings& search) {
 std::optional<answer> answer_from_failures(const search_findings& search) {
   constexpr double fewest_failures = 5;
   constexpr double similar_ratio = 1.5;
+  if (search.always_failing_share > 0) return failures_answer(search.always_failing_share);
   double highest_per_s = 0;
   for (const probed& step : search.probes) {
     if (step.found.overloaded || step.found.dropped > 0) continue;
@@ -174,11 +182,7 @@ std::optional<answer> answer_from_failures(const search_findings& search) {
   const bool grows_with_rate = fast.share() > similar_ratio * slow.share();
   const bool fails_at_both = std::min(fast.share(), slow.share()) > 1 - enough_granted;
   if (slow.failed < fewest_failures || grows_with_rate || !fails_at_both) return std::nullopt;
-  return answer{
-      verdict::unknown, "failures",
-      fmt::format("{} of the requests failed or were refused, at low and high rates alike.",
-                  percent_text(all.share())),
-      "Find the cause with lockmark run, which shows the errors and refusals."};
+  return failures_answer(all.share());
 }
 
 std::optional<answer> answer_from_warm_up(const search_findings& search) {

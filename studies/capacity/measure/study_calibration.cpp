@@ -211,9 +211,10 @@ bool study::measure_basics() {
   }
   lone_per_s_ = alone.granted_per_s;
   if (alone.granted_share < enough_granted && apart_.granted_share < enough_granted) {
+    found_.search.always_failing_share = 1 - apart_.granted_share;
     found_.notes.push_back(
         fmt::format("Even without contention, {:.0f} % of the requests failed or were refused.",
-                    100 * (1 - apart_.granted_share)));
+                    100 * found_.search.always_failing_share));
   }
   const bounds wait = wait_of_granted(alone, lone.wait);
   found_.lone_wait_s = wait.value;

@@ -85,6 +85,7 @@ TEST_F(a_study, names_refusals_and_does_not_count_them_as_time_on_the_key) {
   };
   study(found_, open_job(), s, refusing, [](const probed*) {}).find_rate();
   EXPECT_NEAR(found_.lone_wait_s, lone_s, 1e-6);
+  EXPECT_NEAR(found_.search.always_failing_share, 0.04, 1e-9);
   EXPECT_THAT(found_.notes, testing::Contains(HasSubstr("4 % of the requests failed")));
 }
 

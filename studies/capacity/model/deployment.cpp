@@ -210,7 +210,7 @@ bool keys_may_limit(const findings& f) {
 
 limit_cause cause_of(const findings& f, const search_findings& search) {
   const std::optional<rate_interval> limit = search.limit();
-  if (!limit) return limit_cause::unknown;
+  if (!limit || search.always_failing_share > 0) return limit_cause::unknown;
   const limit_cause other = cause_beside_keys(f, search, limit->estimate);
   if (&search != &f.search || !keys_may_limit(f)) return other;
   if (other == limit_cause::clients && search.saturated.bottleneck != "hot_key") return other;

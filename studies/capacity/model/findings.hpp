@@ -155,6 +155,8 @@ struct search_findings {
   // The blocks at the confirmed rate. Their mean wait is that of the worst block.
   std::vector<observation> confirming;
   bounds mean_wait_s;
+  // The share of the requests that failed without contention, if it is too high for any step.
+  double always_failing_share = 0;
 
   std::optional<double> confirmed_per_s() const {
     return conclusion ? conclusion->confirmed_per_s : std::nullopt;
