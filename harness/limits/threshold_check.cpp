@@ -196,7 +196,8 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
         fmt::format("{} needs {} attempts, but {} had {}", limit.name(), needed,
                     limit.operation.empty() ? "the run" : limit.operation, summary.samples()));
   }
-  return result(state::proven, fmt::format("{} was met ({})", limit.name(), was));
+  return result(state::proven, fmt::format("{} was {} ({})", limit.name(),
+                                           limit.required ? "met" : "not triggered", was));
 }
 
 }  // namespace lockmark::gate

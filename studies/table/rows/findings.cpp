@@ -225,6 +225,7 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
     return {translated(state == "FAILED" ? "unmet limit" : state, in_),
             std::max(tone::doubtful, tone_of(worst->verdict()))};
   }
+  if (std::ranges::any_of(rows, broke_down)) return {joint_verdict(rows).word(in_), tone::doubtful};
   const bool held = lock_state_of(joint_verdict(rows).obligations()) == verdicts::lock_state::held;
   return held ? sheet_cell{its_class} : cell;
 }

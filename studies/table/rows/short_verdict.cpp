@@ -33,6 +33,10 @@ std::string finding_text(const verdicts::obligation& o, const sheet& to) {
 std::vector<std::string> finding_lines(const sheet& to) {
   std::vector<verdicts::obligation> left = to.verdict.findings();
   std::erase_if(left, is_about_bound);
+  // A failed probe is also a violation or a stuck key.
+  std::erase_if(left, [](const auto& o) {
+    return o.of == verdicts::kind::lock_probe && o.is == verdicts::state::refuted;
+  });
   std::vector<std::string> lines;
   while (!left.empty() && lines.size() < most_short_findings) {
     const std::string text = finding_text(left.front(), to);
