@@ -228,7 +228,9 @@ TEST_F(participants_on_redis, a_death_stands_in_the_folder_and_the_report) {
   const auto told = read_json(only_folder(dir_ / "runs") / "run.json");
   EXPECT_EQ(told["run"]["status"], "complete");
   EXPECT_THAT(told["marks"].dump(), HasSubstr(R"("kind":"participant_died")"));
-  EXPECT_EQ(told["verdict"]["held"], true);
+  // The death is a shortfall, so the absence of a violation proves nothing.
+  EXPECT_EQ(told["verdict"]["violations"], 0);
+  EXPECT_EQ(told["verdict"]["held"], nullptr);
 }
 
 // However lockmark is killed, its participants die with it, even a stopped one.
