@@ -455,6 +455,10 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"verdict_stopped_granting",
              "grants stopped {} s before the end of the run and did not resume",
              "运行结束前 {} 秒起不再授予锁，且未恢复"},
+    sentence{"verdict_no_recovery",
+             "the lock did not recover from the fault before the run ended. Check that the client "
+             "reconnects, or run for longer",
+             "运行结束前锁未从故障中恢复。请检查客户端是否会重连，或延长运行时间"},
     sentence{"verdict_gap", "no attempt was granted for {} s", "有 {} 秒没有任何尝试获得锁"},
     sentence{"verdict_saturated", "the lock could not keep up with the load", "锁跟不上负载"},
     sentence{"peak_below_one_client",

@@ -148,6 +148,12 @@ class run_evidence {
             {fmt::format("{:.1f}", gap_s())}};
   }
 
+  bool never_recovered() const {
+    if (at("/faults").empty() || !at("/standby").is_null()) return false;
+    const auto& last = at("/faults").back();
+    return last.value("keys_never", nlohmann::ordered_json()) > 0;
+  }
+
   void read_progress() {
     if (!at("/verdict/progress").is_object()) return;
     if (const auto& worst = at("/verdict/progress/keys/0/message"); !worst.is_null()) {
@@ -157,6 +163,8 @@ class run_evidence {
                      .why = saved_message(worst)});
     } else if (at("/verdict/progress/state") == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
+    } else if (is_complete() && never_recovered()) {
+      found_.leave_open(kind::progress, {"verdict_no_recovery", {}});
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, {"verdict_no_grant", {}});
     } else if (has_long_gap() && has_failures() && at("/faults").empty()) {

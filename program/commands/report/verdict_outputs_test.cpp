@@ -72,8 +72,8 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
   EXPECT_THAT(verdict().headline(), HasSubstr("UNDECIDED: grants stopped 15.0 s before the end"));
   content["faults"].push_back({{"at_s", 1}, {"for_s", 0}, {"recovery_ns", 2e9}});
   EXPECT_EQ(verdict().exit_status(), 3);
-  content["faults"][0]["recovery_ns"] = nullptr;
-  EXPECT_EQ(verdict().exit_status(), 0);
+  content["faults"][0].update({{"recovery_ns", nullptr}, {"keys_never", 1}});
+  EXPECT_THAT(verdict().headline(), HasSubstr("PASS with reservations: the lock did not recover"));
 }
 
 TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
