@@ -210,7 +210,7 @@ bool study::measure_basics() {
     return false;
   }
   lone_per_s_ = alone.granted_per_s;
-  if (alone.granted_share < enough_granted && apart_.granted_share < enough_granted) {
+  if (alone.granted_share < 1 && apart_.granted_share < enough_granted) {
     found_.search.always_failing_share = 1 - apart_.granted_share;
     found_.notes.push_back(
         fmt::format("Even without contention, {:.0f} % of the requests failed or were refused.",
