@@ -97,8 +97,20 @@ TEST_F(busy_clients, that_often_wait_for_one_lease_point_to_a_leak) {
   EXPECT_EQ(advice(), "bottleneck_server");  // nobody waited
   r.found.idle_while_wanted_ns = 600'000'000;
   EXPECT_EQ(advice(), "bottleneck_lease_gaps");
+  r.job.retry.least = r.job.lease;
+  EXPECT_EQ(advice(), "bottleneck_server");
   r.job.lease = std::chrono::seconds{1};
   EXPECT_EQ(advice(), "bottleneck_server");
+}
+
+TEST_F(busy_clients, have_an_outage_between_stages_only_if_they_were_refused) {
+  r.job.stages["1.target"] = "0/s";
+  r.window_ns = 10'000'000'000;
+  r.found.longest_gap_ns = 5'000'000'000;
+  r.totals.counts[counter::refused_busy] = 10;
+  EXPECT_NE(advice(), "bottleneck_stall");
+  r.found.suspects.push_back({.blocked_until_ns = 3'000'000'000});
+  EXPECT_EQ(advice(), "bottleneck_stall");
 }
 
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {

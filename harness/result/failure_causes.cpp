@@ -52,6 +52,18 @@ std::string pool_hint(const result& r) {
                      r.job.clients_in_all(), use->end);
 }
 
+// A stage may have no arrivals, and a hold from the warm-up is not among the measured ones.
+bool job_explains_gap(const result& r, double stall_ns) {
+  constexpr std::int64_t well_into_gap_ns = 1'000'000'000;
+  const auto was_refused_in_gap = [&r](const check::suspect_key& k) {
+    return k.blocked_until_ns > r.found.gap_began_ns + well_into_gap_ns;
+  };
+  if (2 * static_cast<double>(r.found.idle_while_wanted_ns) >= stall_ns) return false;
+  if (std::ranges::any_of(r.found.suspects, was_refused_in_gap)) return false;
+  const bool was_held = r.job.key_count() == 1 && 10 * r.found.held_ns >= 9 * r.window_ns;
+  return !r.job.stages.empty() || (was_held && r.totals.counts[counter::granted] == 0);
+}
+
 }  // namespace
 
 bool has_hung(const result& r) {
@@ -106,7 +118,8 @@ std::optional<bottleneck> find_leak(const result& r) {
   }
   if (!r.job.faults.empty() || r.totals.errors.total() > 0) return std::nullopt;
   const std::int64_t lease_ns = r.job.lease.count();
-  if (2 * r.totals[series::hold].max_ns() > lease_ns) return std::nullopt;
+  const duration pause = std::max(r.job.retry.least, r.job.retry.greatest);
+  if (2 * std::max(r.totals[series::hold].max_ns(), pause.count()) > lease_ns) return std::nullopt;
   const auto count_gaps = [&r](std::int64_t from_ns, std::int64_t to_ns) {
     return std::ranges::count_if(
         r.found.gaps, [=](const gap& g) { return g.length_ns >= from_ns && g.length_ns <= to_ns; });
@@ -139,11 +152,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
     return outage(no_reply);
 
-  // A stage may have no arrivals, and a hold from the warm-up is not among the measured ones.
-  const bool had_waiters = 2 * static_cast<double>(r.found.idle_while_wanted_ns) >= stall_ns;
-  const bool was_held = r.job.key_count() == 1 && 10 * r.found.held_ns >= 9 * r.window_ns;
-  if (!had_waiters && (!r.job.stages.empty() || (was_held && n[counter::granted] == 0)))
-    return std::nullopt;
+  if (job_explains_gap(r, stall_ns)) return std::nullopt;
 
   const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
                               std::max(1.0, static_cast<double>(n[counter::granted]));

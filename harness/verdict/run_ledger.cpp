@@ -118,8 +118,9 @@ class run_evidence {
 
   bool has_failures() const { return count("/counts/attempts") > count("/counts/granted"); }
 
-  // Clients waited for a free key for at least half as long as the gap.
+  // It was an outage, or clients waited for a free key for at least half as long as the gap.
   bool gap_had_waiters() const {
+    if (at("/verdict/bottleneck/kind") == "outage") return true;
     const auto& share = at("/handoff/idle_while_wanted_share");
     if (!share.is_number()) return count("/counts/refused_deadline") > 0;
     const auto keys = static_cast<double>(count("/run/keys"));
@@ -213,16 +214,19 @@ class run_evidence {
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
   }
 
-  // The time in the window from which no fault explains a lack of grants.
-  double recovered_at_s() const {
-    double latest = 0;
-    for (const auto& fault : at("/faults")) {
+  // Whether a fault may have caused a gap that began at this time. A delay only slows grants down.
+  bool fault_explains_gap(double began_s) const {
+    if (count("/counts/granted") == 0 && never_recovered()) return true;  // no hold was measured
+    const double hold_s = static_cast<double>(count("/durations/hold/max_ns")) / 1e9;
+    return std::ranges::any_of(at("/faults"), [&](const nlohmann::ordered_json& fault) {
+      const double at_s = fault.value("at_s", 0.0);
       const auto recovery_ns = fault.value("recovery_ns", nlohmann::ordered_json());
-      if (!recovery_ns.is_number()) return HUGE_VAL;
-      const double length_s = std::max(fault.value("for_s", 0.0), recovery_ns.get<double>() / 1e9);
-      latest = std::max(latest, fault.value("at_s", 0.0) + length_s);
-    }
-    return latest;
+      if (at_s > began_s + hold_s + 1) return false;
+      if (!recovery_ns.is_number()) return true;
+      const bool is_delay = fault.value("kind", "").starts_with("delay");
+      const double blocked_s = is_delay ? 0 : fault.value("for_s", 0.0);
+      return began_s < at_s + std::max(blocked_s, recovery_ns.get<double>() / 1e9);
+    });
   }
 
   // The longest gap lasted until the end of the window, and clients were refused a free key. The
@@ -231,10 +235,9 @@ class run_evidence {
     const double began_s = static_cast<double>(count("/longest_gap/began_ns")) / 1e9;
     const bool reaches_end = window_s() < began_s + gap_s() + 0.001;
     const bool was_refused = has_failures() && count("/verdict/progress/suspect_keys") > 0;
-    const bool was_wanted = gap_had_waiters() || at("/verdict/bottleneck/kind") == "outage";
     const bool is_explained =
-        began_s < recovered_at_s() || at("/verdict/progress/state") == "expected";
-    return has_long_gap() && reaches_end && was_refused && was_wanted && !is_explained;
+        fault_explains_gap(began_s) || at("/verdict/progress/state") == "expected";
+    return has_long_gap() && reaches_end && was_refused && gap_had_waiters() && !is_explained;
   }
 
   // A lock that grants nothing, or stops doing so, has no throughput or latency to pass with.

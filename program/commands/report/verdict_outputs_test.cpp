@@ -74,6 +74,10 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
   EXPECT_EQ(verdict().exit_status(), 3);
   content["faults"][0].update({{"recovery_ns", nullptr}, {"keys_never", 1}});
   EXPECT_THAT(verdict().headline(), HasSubstr("PASS with reservations: the lock did not recover"));
+  content["faults"][0]["at_s"] = 12;
+  EXPECT_EQ(verdict().exit_status(), 3);
+  content["faults"][0] = {{"kind", "delay"}, {"at_s", 1}, {"for_s", 60}, {"recovery_ns", 1e6}};
+  EXPECT_EQ(verdict().exit_status(), 3);
 }
 
 TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
