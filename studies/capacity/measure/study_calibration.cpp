@@ -67,6 +67,12 @@ bounds wait_of_granted(const observation& lone, duration timeout) {
   return wait;
 }
 
+// A rate limit also refuses requests without contention, but far more of them under a higher load.
+bool fails_at_any_rate(const observation& lone, const observation& many) {
+  return lone.granted_share < 1 && many.granted_share < enough_granted &&
+         many.granted_share > 0.8 * lone.granted_share;
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.bottleneck == "clients" || o.bottleneck == "server";
 }
@@ -210,7 +216,7 @@ bool study::measure_basics() {
     return false;
   }
   lone_per_s_ = alone.granted_per_s;
-  if (alone.granted_share < 1 && apart_.granted_share < enough_granted) {
+  if (fails_at_any_rate(alone, apart_)) {
     found_.search.always_failing_share = 1 - apart_.granted_share;
     found_.notes.push_back(
         fmt::format("Even without contention, {:.0f} % of the requests failed or were refused.",
@@ -248,6 +254,8 @@ std::optional<search_conclusion> study::find_hopeless(const observation& lone) c
         "--cell and --budget",
         config::print_duration(calibration_length()), lone.run);
   }
+  // A client without pauses may have run into a rate limit, so the search has to decide.
+  if (lone.granted_share <= 0.5) return std::nullopt;
   for (std::size_t i = 0; i < settings_.objectives.size(); ++i) {
     const objective& o = settings_.objectives[i];
     const stats::quantile_estimate& median = lone.quantiles.back();
