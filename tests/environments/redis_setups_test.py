@@ -101,12 +101,9 @@ class RedisCase(Case):
                           "--out", "out", *options)
 
     def assert_runs(self, target, lock="set_nx_px", *settings):
-        """A run has no verdict if the machine stalled for half of it, so that one is repeated."""
         stop = ("stop.duration=200ms", "stop.owner_changes=20", "stop.at_most=60s")
-        for _ in range(5):
-            done = self.finish(self.start_run(target, lock, *stop, *settings))
-            if not re.search("verdict unknown.* stalled unexpectedly", done.text):
-                break
+        done, _ = self.run_unstalled("small.yaml", "--on", target, "--lock", f"redis/{lock}",
+                                     *(f"--set={setting}" for setting in (*stop, *settings)))
         self.assertIn(done.returncode, (0, 3), done.text)
         self.assertIn("verdict held", done.text)
         self.assertNotIn("lockmark clean", done.text)

@@ -7,11 +7,9 @@ SPLIT = "do not share their locks"
 class SqlCase(Case):
     def run_lock(self, url, lock, *arguments):
         """Returns the process and its run.json documents."""
-        out = f"run-{len(list(self.path.glob('run-*')))}"
-        (self.path / out).mkdir()
-        done = self.call("run", "small.yaml", "--on", url, "--lock", lock, "--out", out,
-                         "--duration", "100ms", "--set", "stop.samples=40", *arguments)
-        return done, self.runs(out)
+        return self.run_unstalled(
+            "small.yaml", "--on", url, "--lock", lock, "--duration", "100ms",
+            "--set", "stop.samples=40", "--set", "stop.at_most=60s", *arguments)
 
     def assert_refused(self, url, lock, reason):
         done, runs = self.run_lock(url, lock)

@@ -159,6 +159,18 @@ class Case(unittest.TestCase):
     def call(self, *arguments, **options):
         return self.finish(self.start(*arguments, **options))
 
+    def run_unstalled(self, *arguments):
+        """Calls `lockmark run`, and returns the process and its run.json documents.
+
+        A run has no verdict if the machine stalled for half of it, so such a run is repeated.
+        """
+        for _ in range(5):
+            out = tempfile.mkdtemp(prefix="run-", dir=self.path)
+            done = self.call("run", *arguments, "--out", out)
+            if not re.search("verdict unknown.* stalled unexpectedly", done.text):
+                break
+        return done, self.runs(out)
+
     def runs(self, out):
         """The run.json documents below the folder that --out named."""
         return [json.loads(file.read_text())

@@ -18,13 +18,12 @@ class Quick(Case):
 
         On a slow machine, the run lasts beyond `duration` until it has `samples` attempts.
         """
-        out = f"out{len(list(self.path.iterdir()))}"
         length = ["--duration", duration] if duration else []
         if samples:
             length += ["--set", f"stop.samples={samples}", "--set", "stop.at_most=60s"]
-        done = self.call("run", *arguments, *BRIEF, *length, "--out", out)
-        self.assertEqual(len(self.runs(out)), 1, done.text)
-        [run] = self.runs(out)
+        done, runs = self.run_unstalled(*arguments, *BRIEF, *length)
+        self.assertEqual(len(runs), 1, done.text)
+        [run] = runs
         self.assertTrue(run["run"]["complete"], done.text)
         self.assertEqual(run["verdict"]["violations"], 0, done.text)
         return run, done.text
