@@ -20,12 +20,15 @@ std::string group_of_case(const audit::case_result& c) {
 std::string case_groups_text(std::vector<audit::case_result> cases) {
   const std::size_t skipped =
       std::erase_if(cases, [](const auto& c) { return !c.shown.finding.empty(); });
-  constexpr std::string_view line = "{:<12}  {:>5}  {}\n";
-  std::string text = fmt::format(line, "group", "cases", "example");
-  for (const std::string& group : distinct(cases, group_of_case)) {
-    text += fmt::format(line, group, std::ranges::count(cases, group, group_of_case),
-                        std::ranges::find(cases, group, group_of_case)->id);
+  constexpr std::size_t groups_per_line = 4;
+  const std::vector<std::string> groups = distinct(cases, group_of_case);
+  std::string text =
+      fmt::format("{} in {}:", counted(cases.size(), "case"), counted(groups.size(), "group"));
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    text += fmt::format("{}{:<11}{:>3}", i % groups_per_line == 0 ? "\n  " : "     ", groups[i],
+                        std::ranges::count(cases, groups[i], group_of_case));
   }
+  text += '\n';
   if (skipped > 0) text += fmt::format("Skipped for this lock: {}.\n", counted(skipped, "case"));
   return text + "\nAdd --case 'GROUP.*' to list the cases of a group, or --verbose to list all.\n";
 }

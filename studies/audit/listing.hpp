@@ -8,7 +8,7 @@
 
 namespace lockmark::cli {
 
-// A terminal gets one line for each group of cases, unless --case or --verbose asks for more.
+// A terminal gets only the size of each group, unless --case or --verbose asks for more.
 void list_cases(const std::vector<audit::case_result>& cases, const audit_options& given);
 
 // The cases that match --case, for any lock.
