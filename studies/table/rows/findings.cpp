@@ -225,8 +225,9 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
     return {translated(state == "FAILED" ? "unmet limit" : state, in_),
             std::max(tone::doubtful, tone_of(worst->verdict()))};
   }
-  if (std::ranges::any_of(rows, broke_down)) return {joint_verdict(rows).word(in_), tone::doubtful};
-  const bool held = lock_state_of(joint_verdict(rows).obligations()) == verdicts::lock_state::held;
+  const verdicts::verdict v = joint_verdict(rows);
+  if (std::ranges::any_of(rows, broke_down)) return {v.word(in_), tone_of(v)};
+  const bool held = lock_state_of(v.obligations()) == verdicts::lock_state::held;
   return held ? sheet_cell{its_class} : cell;
 }
 
