@@ -11,13 +11,22 @@
 //
 // Rules for every driver:
 //   * It neither measures, prints, retries nor reads a clock (the loop tells the time).
-//   * No new request begins after a call's deadline: the grace is for answers and for undoing what
-//     was taken. A call ends by answer_by() whatever the server does; no answer means in doubt.
+//   * It follows the deadline rule below.
 //   * Everything that can happen to a lock is an outcome. An exception (usage_error, no_server)
 //     ends the run with its sentence, and never carries a password.
 //   * On the server it touches only names under names::run, and `wipe` removes all of them.
 //   * One client has at most one call in flight; several clients of a session overlap freely.
 //   * A session with a broken connection reconnects by itself at a client's next call.
+//
+// The deadline rule, which drivers/call_limits.hpp implements:
+//   * The deadline ends waiting and retrying: for a holder, for a pooled connection before the
+//     first request, and for an unavailable server. On a healthy server, the result is
+//     refusal::deadline and never an error. A call that starts after its deadline tries once.
+//   * The deadline never cuts a sequence of requests, such as SETNX and EXPIRE. If the sequence
+//     takes the lock, the call is a grant even if it is late. The only exception is a lock whose
+//     own algorithm gives up between two steps, and undoes the earlier ones.
+//   * command_timeout bounds each request, counted from the deadline or from the time it was sent,
+//     whichever is later. A request without a reply by then is in doubt.
 //
 // drivers/memory is the reference: copy it to start a new backend.
 #pragma once
@@ -65,6 +74,10 @@ struct names {
   std::string prefix{};
 };
 
+// A call ends within this time after request::answer_by(), however many requests it has left. It
+// must be shorter than the time after which a worker reports a driver as stuck.
+inline constexpr duration max_call_overrun = std::chrono::seconds{8};
+
 // The client, the key and the deadline of one call. `client` counts within the instance, from 0;
 // owner = (instance id, client). The harness chooses both, so a lock left in doubt can still be
 // released or waited out.
@@ -72,7 +85,7 @@ struct request {
   std::uint32_t key = 0;
   std::uint32_t client = 0;
   duration lease{};       // only for locks with a lease; > 0
-  time_point deadline{};  // of waiting for the lock: no new request after it
+  time_point deadline{};  // ends waiting and retrying
   // Extra time for the answer to a request sent before the deadline. Cutting off an acquire in
   // flight could leave behind a lock that nobody knows of.
   duration grace{};
@@ -82,9 +95,20 @@ struct request {
   // connection takes it on theirs. Those keys stay held if this one is granted or `busy`, but any
   // other ending may drop them. So may the release of any key of the attempt.
   bool joins = false;
+  // Continues or undoes earlier requests, so the deadline does not end its wait for a connection.
+  bool is_follow_up = false;
+  // The least time that each request and each login gets. 0: they share the time until answer_by().
+  duration command_timeout{};
 
-  // The call ends by this time whatever the server does.
+  // The replies to requests that were sent before the deadline are due by this time.
   time_point answer_by() const { return deadline + grace; }
+
+  // Use this for every request of a sequence but the first.
+  request follow_up() const {
+    request next = *this;
+    next.is_follow_up = true;
+    return next;
+  }
 };
 
 struct grant {

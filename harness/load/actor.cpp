@@ -164,7 +164,7 @@ void actor::note(check::event_kind kind, time_point at, check::answer how) {
 
 // For a call that does not wait for other clients: it only needs an answer.
 request actor::prompt_request(std::uint32_t key, time_point now) {
-  return due_by({key, within_, stage_.job.lease, now + stage_.job.command_timeout, {}});
+  return due_by({key, within_, stage_.job.lease, now + stage_.job.command_timeout, {}}).follow_up();
 }
 
 request actor::make_request(time_point deadline) {
@@ -173,6 +173,7 @@ request actor::make_request(time_point deadline) {
 
 request actor::due_by(request r) {
   r.shared = plan_.shared;
+  r.command_timeout = stage_.job.command_timeout;
   due_ = r.answer_by();
   driver_errors_ = stage_.recorder.driver_errors();
   return r;

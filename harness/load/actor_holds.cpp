@@ -110,8 +110,10 @@ void actor::promise(const held_key& of, time_point at) {
   stage_.log.note(logged_, e);
 }
 
+// A holder waits for nobody, so a short wait timeout must not end its call.
 request actor::nested() {
-  return make_request(current_time() + plan_.wait);
+  const duration allowed = std::max(plan_.wait, stage_.job.command_timeout);
+  return make_request(current_time() + allowed).follow_up();
 }
 
 void actor::broke(std::string_view) {

@@ -185,6 +185,7 @@ bool final_probe::is_blocked(const outcome<grant>& answer, const check::suspect_
 task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::suspect_key k) {
   const config::job& job = setup_.job;
   request r{k.key, client, job.lease, {}, job.command_timeout, job.read_share >= 1};
+  r.command_timeout = job.command_timeout;
   time_point answered_at = loop_.now();
   time_point refused_from = answered_at;
   while (!interrupted()) {
