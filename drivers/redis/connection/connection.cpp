@@ -99,21 +99,25 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
                                              errors treatment) {
   std::error_code error;
   time_point now = loop_.now();
-  if ((!leads_to_master(on) || on.is_idle(now)) && now < until.begin) {
+  if ((!leads_to_master(on) || on.is_idle(now)) && !until.is_exhausted(now)) {
     if (!on.is_open() || on.is_idle(now)) co_await on.close_if_stale();
     if (!leads_to_master(on)) {
-      error = co_await reach(on, until.begin);
+      error = co_await reach(on, until.connect_by(now));
       now = loop_.now();
+      if (!error && until.has_timed_out(now) && !until.is_exhausted(now)) {
+        co_return refusal::deadline;
+      }
     }
   }
   if (is_no_redis(error)) throw no_server(sentence(on.where(), error));
   while (true) {
     // Not refusal::deadline: without a reply, nobody knows whether the server is there.
-    if (error || now >= until.begin) co_return unavailable(error, treatment);
+    if (error || until.is_exhausted(now)) co_return unavailable(error, treatment);
     if (is_withdrawn()) co_return refusal::unavailable;
+    const time_point reply_by = until.reply_by(now);
     const std::size_t written = on.begin_write(out_, 1 + followers_, error);
     if (!error && written < out_.size()) {
-      error = co_await on.finish_write(std::string_view{out_}.substr(written), until.begin);
+      error = co_await on.finish_write(std::string_view{out_}.substr(written), reply_by);
     }
     // A command that was not sent completely is not executed.
     if (error) {
@@ -124,8 +128,8 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     reply r;
     for (++on.owed(); on.owed() > 0; --on.owed()) {
       while (!on.parse(r, error) && !error) {
-        const received got = co_await on.receive(until.answer);
-        on.feed(got, until.answer, error);
+        const received got = co_await on.receive(reply_by);
+        on.feed(got, reply_by, error);
       }
       if (error) co_return lost(on, error, treatment);
     }
@@ -149,7 +153,8 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
 task<outcome<reply>> connection::resend_to_master(time_limit until, const script* fallback) {
   constexpr duration interval = std::chrono::milliseconds{10};
   until.waits_for_master = false;
-  while (loop_.now() + 2 * interval < until.begin) {
+  const time_point retry_until = until.queue_until(loop_.now());
+  while (loop_.now() + 2 * interval < retry_until) {
     co_await loop_.sleep_for(interval);
     if (name_of_command(out_) != "EVALSHA") fallback = nullptr;
     outcome<reply> said = co_await exchange_on(link_, until, fallback, errors::throw_them);
@@ -181,14 +186,14 @@ void connection::note_failure(std::string cause, errors treatment) {
   if (treatment == errors::throw_them && at_ != nullptr) at_->report_error(failure_);
 }
 
-// Without an error, the deadline passed first.
+// Without an error, the call ran out of time.
 refusal connection::unavailable(std::error_code error, errors treatment) {
   if (error && how_ == target::form::sentinel && !at_->login_refusal().empty()) {
     note_failure(at_->login_refusal(), treatment);
     return refusal::unavailable;
   }
   note_failure(error ? sentence(link_.where(), error)
-                     : fmt::format("the deadline passed before a command was sent to {}", name()),
+                     : fmt::format("no time was left to send a command to {}", name()),
                treatment);
   return refusal::unavailable;
 }
@@ -214,14 +219,18 @@ void connection::demand_shape(const link& on, const reply& r) const {
 // it. A master without replicas is not waited for.
 
 // Of the master that the command in out_ goes to. None if it cannot be asked: the command will fail
-// the same way.
-task<replication> connection::ask_replication(time_point deadline, bool to_disk) {
+// the same way. A refusal: the call timed out during the login.
+task<outcome<replication>> connection::ask_replication(time_limit until, bool to_disk) {
+  const time_point deadline = until.connect_by(loop_.now());
   const bool is_cluster = how_ == target::form::cluster;
   link* on = &link_;
   if (is_cluster) on = co_await still_serving(slot_of(routing_key(out_)), deadline);
   if (on == nullptr) co_return replication{};
   if (!leads_to_master(*on)) {
     const std::error_code error = co_await reach(*on, deadline);
+    if (until.has_timed_out(loop_.now())) {
+      co_return error ? unavailable(error, errors::throw_them) : refusal::deadline;
+    }
     if (error) co_return replication{};
   }
   std::optional<replication>& kept = at_->replication_of(on->at());
@@ -249,12 +258,16 @@ void connection::write_evalsha(const script& s, int key_count,
 task<outcome<replicated_reply>> connection::exchange_replicated(time_limit until, bool to_disk,
                                                                 const script& fallback) {
   if (pool_ != nullptr) {
-    const connection_pool::loan lent = co_await pool_->borrow(this, until.begin);
-    if (!lent) co_return pool_->refusal_for(this);
+    const connection_pool::loan lent = co_await pool_->borrow(this, until);
+    if (!lent) co_return not_lent(until);
     co_return co_await lent->exchange_replicated(until, to_disk, fallback);
   }
   replication of_master;
-  if (at_ != nullptr) of_master = co_await ask_replication(until.begin, to_disk);
+  if (at_ != nullptr) {
+    const outcome<replication> asked = co_await ask_replication(until, to_disk);
+    if (asked.refused()) co_return asked.why_refused();
+    of_master = asked.value();
+  }
   outcome<replicated_reply> ending = co_await exchange_confirmed(until, of_master, &fallback);
   if (ending.done() && ending.value().wait_denied && at_ != nullptr) {
     // The preflight check has warned that replicas are not waited for.
@@ -272,8 +285,8 @@ task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
                                                                replication of_master,
                                                                const script* fallback) {
   if (pool_ != nullptr) {
-    const connection_pool::loan lent = co_await pool_->borrow(this, until.begin);
-    if (!lent) co_return pool_->refusal_for(this);
+    const connection_pool::loan lent = co_await pool_->borrow(this, until);
+    if (!lent) co_return not_lent(until);
     co_return co_await lent->exchange_confirmed(until, of_master, fallback);
   }
   replicated_reply result;
@@ -292,7 +305,7 @@ task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
   result.said = said.value();
   if (result.replicas == 0) co_return result;
   reply confirmed;
-  const std::error_code error = co_await last_->read(confirmed, until.answer);
+  const std::error_code error = co_await last_->read(confirmed, until.reply_by(loop_.now()));
   if (error) co_return lost(*last_, error, errors::throw_them);
   // WAITAOF counts the master itself, and then the replicas.
   if (of_master.to_disk && is_pair_of_numbers(confirmed)) {

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/redis/connection/link.hpp"
 #include "drivers/redis/connection/target.hpp"
 #include "drivers/redis/connection/topology_cache.hpp"
@@ -44,15 +45,12 @@ struct replicated_reply {
   bool wait_denied = false;
 };
 
-// The two deadlines of a call. Nothing new begins after `begin`: no connection, no command, no
-// search for the servers. Answers to earlier requests are awaited until `answer`.
-struct time_limit {
-  time_limit(time_point both) : begin(both), answer(both) {}
-  time_limit(time_point b, time_point a) : begin(b), answer(a) {}
-  time_limit(const request& r) : begin(r.deadline), answer(r.answer_by()) {}
+struct time_limit : call_limits {
+  using call_limits::call_limits;
+  time_limit(call_limits limits) : call_limits(limits) {}
 
-  time_point begin;
-  time_point answer;
+  // Not 0: the time for the login and the reply together, after any wait for a pooled connection.
+  duration node_timeout{};
   bool waits_for_master = false;  // see release_limit()
 };
 
@@ -202,6 +200,10 @@ class connection {
   task<outcome<reply>> exchange(time_limit until, const script* fallback,
                                 errors treatment = errors::throw_them) {
     if (pool_ != nullptr) return exchange_pooled(until, fallback, treatment);
+    if (until.node_timeout > duration::zero()) {
+      const time_point now = loop_.now();
+      until = std::min(now + until.node_timeout, until.reply_by(now));
+    }
     if (how_ == target::form::cluster) return exchange_routed(until, fallback, treatment);
     return exchange_on(link_, until, fallback, treatment);
   }
@@ -215,10 +217,11 @@ class connection {
                                                       const script& fallback);
   task<outcome<replicated_reply>> exchange_confirmed(time_limit until, replication of_master,
                                                      const script* fallback = nullptr);
-  task<replication> ask_replication(time_point deadline, bool to_disk);
+  task<outcome<replication>> ask_replication(time_limit until, bool to_disk);
   outcome<reply> judged(link& on, const reply& r);
   // The ending after `error` while an answer was due. Throws no_server for nonsense.
   doubt lost(link& on, std::error_code error, errors treatment);
+  refusal not_lent(time_limit until);
   refusal unavailable(std::error_code error, errors treatment);
   // Records the cause of a failed exchange, and reports it unless the caller handles errors.
   void note_failure(std::string cause, errors treatment = errors::throw_them);
@@ -242,9 +245,10 @@ class connection {
     link* next = nullptr;  // null: no node is known to serve the slot
     bool asking = false;   // send ASKING first
     unsigned turns = 0;
+    time_point started{};
     time_point give_up = time_point::max();  // of a Cluster that says it is down
   };
-  task<bool> go_on(route& r, const outcome<reply>& said, time_point deadline);
+  task<bool> go_on(route& r, const outcome<reply>& said, time_limit until);
   task<bool> pause(duration how_long, time_point deadline);
   task<std::error_code> announce(link& to, time_point deadline);
   link* serving(std::uint16_t slot);

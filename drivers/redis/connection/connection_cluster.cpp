@@ -74,12 +74,13 @@ task<std::error_code> connection::announce(link& to, time_point deadline) {
 task<outcome<reply>> connection::exchange_routed(time_limit until, const script* fallback,
                                                  errors treatment) {
   const std::uint16_t slot = slot_of(routing_key(out_));
-  route r{.next = serving(slot)};
-  if (r.next == nullptr || !r.next->is_open()) r.next = co_await still_serving(slot, until.begin);
+  route r{.next = serving(slot), .started = loop_.now()};
+  const time_point connect_by = until.connect_by(r.started);
+  if (r.next == nullptr || !r.next->is_open()) r.next = co_await still_serving(slot, connect_by);
   while (true) {
     outcome<reply> said{refusal::unavailable};
     if (r.next != nullptr) {
-      if (r.asking) co_await announce(*r.next, until.begin);
+      if (r.asking) co_await announce(*r.next, connect_by);
       said = co_await exchange_on(*r.next, until, fallback, errors::are_answers);
       last_ = r.next;
     } else {
@@ -89,7 +90,8 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
     if (said.done() && executed && treatment == errors::throw_them) {
       demand_shape(*last_, said.value());
     }
-    const bool too_late = said.refused() && loop_.now() >= until.begin;
+    if (said.refused(refusal::deadline)) co_return said;
+    const bool too_late = said.refused() && loop_.now() >= until.queue_until(r.started);
     if (said.in_doubt() || too_late) note_failure(failure_, treatment);
     if (executed || too_late || (said.refused() && is_withdrawn())) co_return said;
     if (said.done() && fallback != nullptr && said.value().is_error("NOSCRIPT")) {
@@ -98,7 +100,7 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
     }
     const bool is_known = r.next != nullptr;
     r.next = nullptr;
-    const bool again = co_await go_on(r, said, until.begin);
+    const bool again = co_await go_on(r, said, until);
     if (again) {
       if (r.next == nullptr) r.next = serving(slot);
       continue;
@@ -121,7 +123,10 @@ task<bool> connection::pause(duration how_long, time_point deadline) {
 }
 
 // False: `said` is the ending.
-task<bool> connection::go_on(route& r, const outcome<reply>& said, time_point deadline) {
+task<bool> connection::go_on(route& r, const outcome<reply>& said, time_limit until) {
+  // Following a slot that moves is part of the request, but waiting out a failover is not.
+  const time_point deadline = until.connect_by(r.started);
+  const time_point wait_until = until.queue_until(r.started);
   r.asking = false;
   if (++r.turns > turns_without_rest) {
     const bool in_time = co_await pause(until_keys_are_together, deadline);
@@ -142,7 +147,7 @@ task<bool> connection::go_on(route& r, const outcome<reply>& said, time_point de
   // No node, or no longer the master: another node takes over once the Cluster has agreed.
   if (is_no_more) last_->close();
   if (r.give_up == time_point::max()) r.give_up = loop_.now() + patience_with_a_cluster;
-  const time_point limit = said.done() ? std::min(deadline, r.give_up) : deadline;
+  const time_point limit = said.done() ? std::min(wait_until, r.give_up) : wait_until;
   const bool in_time = co_await pause(between_attempts, limit);
   if (!in_time) co_return false;
   co_await at_->look(limit);

@@ -47,14 +47,15 @@ task<connection_pool::loan> connection_pool::take(time_point deadline) {
   co_return lent;
 }
 
-task<connection_pool::loan> connection_pool::borrow(connection* client, time_point deadline) {
+task<connection_pool::loan> connection_pool::borrow(connection* client, call_limits until) {
+  const time_point since = loop_->now();
   while (posting_.contains(client)) {
-    const bool woken = co_await posted_.wait_until(deadline);
+    const bool woken = co_await posted_.wait_until(until.connect_by(since));
     if (!woken) co_return loan{};
   }
   const bool must_wait = available_ == 0;
   if (must_wait) on_queue_(client->pool_client_, true);
-  loan lent = co_await take(deadline);
+  loan lent = co_await take(until.queue_until(since));
   if (must_wait) on_queue_(client->pool_client_, false);
   if (lent) lent->out_.swap(client->out_);
   co_return lent;
@@ -110,13 +111,17 @@ task<void> connection_pool::close() {
 }
 
 // A client that gets no connection in time has sent nothing.
+refusal connection::not_lent(time_limit until) {
+  const refusal why = pool_->is_posting(this) ? refusal::unavailable : until.queue_refusal();
+  note_failure(std::string{pool_exhausted_cause},
+               why == refusal::unavailable ? errors::throw_them : errors::are_answers);
+  return why;
+}
+
 task<outcome<reply>> connection::exchange_pooled(time_limit until, const script* fallback,
                                                  errors treatment) {
-  const connection_pool::loan lent = co_await pool_->borrow(this, until.begin);
-  if (!lent) {
-    failure_ = "no pooled connection became available in time";
-    co_return pool_->refusal_for(this);
-  }
+  const connection_pool::loan lent = co_await pool_->borrow(this, until);
+  if (!lent) co_return not_lent(until);
   outcome<reply> result = co_await lent->exchange(until, fallback, treatment);
   if (!result.done()) failure_ = lent->failure_;
   co_return result;

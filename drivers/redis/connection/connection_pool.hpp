@@ -27,13 +27,11 @@ class connection_pool {
   };
   using loan = std::unique_ptr<connection, give_back>;
 
-  // Moves the client's command to a pooled connection. Null if the deadline passes first.
-  task<loan> borrow(connection* client, time_point deadline);
+  // Moves the client's command to a pooled connection. Null if none becomes free in time.
+  task<loan> borrow(connection* client, call_limits until);
 
-  // Why borrow() returned null. Only a busy pool is not the server's fault.
-  refusal refusal_for(const connection* client) const {
-    return posting_.contains(client) ? refusal::unavailable : refusal::deadline;
-  }
+  // Whether the client's posted command is still without a reply.
+  bool is_posting(const connection* client) const { return posting_.contains(client); }
 
   // Sends the client's command without waiting for its reply.
   void post(connection& client);

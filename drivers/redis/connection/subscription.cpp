@@ -81,14 +81,15 @@ bool subscription::place::confirmed() const {
   return channel_.confirmed;
 }
 
-task<bool> subscription::place::confirm(time_point deadline) {
+task<bool> subscription::place::confirm(call_limits until) {
+  const time_point deadline = until.wait_until();
   while (!channel_.confirmed) {
     if (owner_.refused_) std::rethrow_exception(owner_.refused_);
     if (owner_.loop_.now() >= deadline) break;
     const unsigned redirected = channel_.redirected;
     woken_.clear();
     channel_.confirming.push_back(this);
-    owner_.ask_for(channel_, deadline);
+    owner_.ask_for(channel_, until.connect_by(owner_.loop_.now()));
     ++owner_.count_.round_trips;
     co_await woken_.wait_until(deadline);
     channel::remove(channel_.confirming, this);

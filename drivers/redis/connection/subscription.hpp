@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/redis/connection/link.hpp"
 #include "drivers/redis/connection/topology_cache.hpp"
 #include "harness/async/scope.hpp"
@@ -43,7 +44,7 @@ class subscription {
     // Subscribes (connects if necessary) and waits for the confirmation. False: the connection
     // failed, or the deadline passed. Throws no_server if the server refuses the login or the
     // channel, or does not speak as Redis does.
-    task<bool> confirm(time_point deadline);
+    task<bool> confirm(call_limits until);
     // Waits for a message, or for the loss of the connection. False: the deadline passed first.
     task<bool> wait(time_point deadline);
     // For a woken waiter that gives up: wakes the next one instead.

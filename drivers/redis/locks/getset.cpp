@@ -50,12 +50,12 @@ class getset_session final : public lock_session {
     const auto first = co_await client(r).command(r, "SETNX", key(r), until);
     const auto ending = done_if(first, 1, g, refusal::busy);
     if (!ending.refused(refusal::busy)) co_return ending;
-    const auto said = co_await client(r).command(r, "GET", key(r));
+    const auto said = co_await client(r).command(r.follow_up(), "GET", key(r));
     if (said.refused()) co_return said.why_refused();
     if (!said.done()) co_return refusal::unavailable;  // a GET takes nothing
     const std::string read = said.value().text;
     if (!may_take_over(read, clock_.now_ms())) co_return refusal::busy;
-    const auto old = co_await client(r).command(r, "GETSET", key(r), until);
+    const auto old = co_await client(r).command(r.follow_up(), "GETSET", key(r), until);
     if (!old.done()) co_return old.without_value<grant>();
     if (!took_over(read, old.value())) co_return refusal::busy;
     co_return g;

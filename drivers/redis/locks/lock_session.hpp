@@ -215,13 +215,6 @@ class lock_session : public session {
   instance who_;  // until it is connected
 };
 
-// The request that undoes an attempt: it is no new attempt, so it may begin after the deadline.
-inline request taking_back(request r) {
-  r.deadline = r.answer_by();
-  r.grace = {};
-  return r;
-}
-
 // The outcome of a call: done if the answer is `number`, refused as `otherwise` for any other.
 template <class T>
 outcome<T> done_if(const outcome<reply>& said, std::int64_t number, T done, refusal otherwise) {

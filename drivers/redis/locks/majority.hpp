@@ -18,13 +18,19 @@ enum class vote : std::uint8_t {
   yes,
   no,
   unasked,  // not reached: certainly not done there
+  queued,   // the call timed out while it waited for a connection to a working place
   lost,     // asked, and the connection broke: nobody can know
   late,     // asked, and not answered in time: nobody can know
 };
 
+constexpr bool is_unsent(vote v) {
+  return v == vote::unasked || v == vote::queued;
+}
+
 template <class T>
 vote vote_of(const outcome<T>& said, bool is_yes) {
   if (said.done()) return is_yes ? vote::yes : vote::no;
+  if (said.refused(refusal::deadline)) return vote::queued;
   if (said.refused()) return said.refused(refusal::not_owner) ? vote::no : vote::unasked;
   return said.why_in_doubt() == doubt::deadline ? vote::late : vote::lost;
 }
@@ -36,6 +42,7 @@ struct answers {
       switch (v) {
         case vote::yes: ++yes; break;
         case vote::no: ++no; break;
+        case vote::queued: ++queued; [[fallthrough]];
         case vote::unasked: ++unasked; break;
         case vote::late: why = doubt::deadline; [[fallthrough]];
         case vote::lost: ++unknown; break;
@@ -48,6 +55,7 @@ struct answers {
   std::size_t yes = 0;
   std::size_t no = 0;
   std::size_t unasked = 0;
+  std::size_t queued = 0;  // among the unasked
   std::size_t unknown = 0;
   doubt why = doubt::connection_lost;  // why some are unknown
 };
@@ -88,9 +96,9 @@ inline outcome<grant> ending_of_failure(const answers& taking, std::size_t left,
                                         std::size_t needed) {
   if (keeps_others_out(left, taking.all(), needed)) return taking.why;
   const bool too_late = taking.yes >= needed;
-  const bool too_few = taking.yes + taking.no < needed;
+  const bool too_few = taking.yes + taking.no + taking.queued < needed;
   if (too_late || too_few) return refusal::unavailable;
-  return refusal::busy;
+  return taking.queued > 0 ? refusal::deadline : refusal::busy;
 }
 
 // Redlock's rules of time. Source: Redis's page on distributed locks. Its clients assume a clock

@@ -159,7 +159,7 @@ class owner_session final : public lock_session {
     const auto ready = co_await load(home(r), r, first_other_script);
     if (ready.in_doubt()) co_return refusal::unavailable;  // what was asked takes nothing
     if (!ready.done()) co_return ready.without_value<grant>();
-    auto taking = replicas_ > 0 ? take_confirmed(r) : take_alone(r);
+    auto taking = replicas_ > 0 ? take_confirmed(r.follow_up()) : take_alone(r.follow_up());
     co_return co_await std::move(taking);
   }
 
@@ -184,7 +184,7 @@ class owner_session final : public lock_session {
     if (!is_yes(said.value().said)) co_return refusal::busy;
     if (said.value().confirmed >= replicas_) co_return g;
     report_error("too few replicas confirmed the lock (WAIT)");
-    const auto undone = co_await release(taking_back(r));
+    const auto undone = co_await release(r.follow_up());
     co_return ending_of_undone(undone);
   }
 
@@ -243,7 +243,7 @@ class owner_session final : public lock_session {
     const script& s = run_.scripts[which];
     const auto loaded = co_await c.command(until, "SCRIPT", "LOAD", s.text);
     if (!loaded.done()) co_return loaded.without_value<nothing>();
-    const auto known = co_await c.command(until, "SCRIPT", "EXISTS", s.sha1);
+    const auto known = co_await c.command(until.follow_up(), "SCRIPT", "EXISTS", s.sha1);
     if (!known.done()) co_return known.without_value<nothing>();
     const std::vector<reply>& there = known.value().parts;
     if (there.size() != 1 || there[0].number != 1) {

@@ -64,7 +64,7 @@ class multi_session final : public redisson_session {
     if (ending.done() && watched_) co_return watched_grant;
     if (ending.done()) {
       const grant g{.valid_until = end_of(r.lease)};
-      const std::size_t bounded = co_await set_lease(r, held);
+      const std::size_t bounded = co_await set_lease(r.follow_up(), held);
       if (bounded >= needed_) co_return g;
       co_return doubt::connection_lost;
     }
@@ -105,7 +105,8 @@ class multi_session final : public redisson_session {
 
   // Redisson's tryLock(wait, lease). Done: enough locks are held.
   task<outcome<nothing>> take_parts(request r, std::vector<vote>& held) {
-    const duration whole = r.deadline - loop_.now();
+    const duration whole =
+        std::max<duration>(r.deadline - loop_.now(), std::chrono::milliseconds{1});
     const duration share = std::max<duration>(whole / static_cast<std::int64_t>(shares_),
                                               std::chrono::milliseconds{1});
     std::size_t spare = parts_ - needed_;
@@ -138,26 +139,26 @@ class multi_session final : public redisson_session {
     request one = r;
     one.lease = lease;
     one.deadline = loop_.now() + wait;
-    one.grace = std::min(r.grace, r.answer_by() - one.deadline);
     const auto said = co_await take(part(r, i), one);
     if (said.refused(refusal::deadline)) co_return vote::no;
     if (!said.in_doubt()) co_return vote_of(said, true);
-    const auto undone = co_await give_up(part(r, i), taking_back(r));
+    const auto undone = co_await give_up(part(r, i), r.follow_up());
     const bool is_gone = undone.done() || undone.refused(refusal::not_owner);
     co_return is_gone ? vote::unasked : vote_of(said, true);
   }
 
-  // Clears in `held` the locks that are given back. Past the deadline it does not wait for answers.
+  // Clears in `held` the locks that are given back. With no time left, it does not wait for
+  // answers.
   task<void> give_back(request r, std::vector<vote>& held) {
     std::vector<bool> which;
     for (const vote v : held) which.push_back(may_be_taken(v));
-    if (loop_.now() >= r.answer_by()) {
+    if (call_limits{r}.is_exhausted(loop_.now())) {
       for (std::size_t i = 0; i < parts_; ++i) {
         if (which[i]) abandon(part(r, i), r);
       }
       co_return;
     }
-    const std::vector<vote> said = co_await ask_parts(taking_back(r), step::give_up, which);
+    const std::vector<vote> said = co_await ask_parts(r.follow_up(), step::give_up, which);
     for (std::size_t i = 0; i < parts_; ++i) {
       const bool answered = said[i] == vote::yes || said[i] == vote::no;
       if (which[i] && answered) held[i] = vote::no;

@@ -100,6 +100,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
   const duration wait = std::max<duration>(r.deadline - loop_.now(), std::chrono::milliseconds{1});
   std::optional<subscription::place> place;
   outcome<grant> ending = refusal::deadline;
+  bool was_woken = false;
   while (true) {
     grant g{.valid_until = end_of(r.lease)};
     will_ask(r);
@@ -108,6 +109,8 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
       if (said.refused()) was_refused(r);
       remember_latch(what, r);
       ending = said.without_value<grant>();
+      // This client was woken for a release, and timed out before it could ask.
+      if (was_woken && said.refused(refusal::deadline)) place->hand_on();
       break;
     }
     const auto understood = read(said.value());
@@ -116,7 +119,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
     if (a.taken) watch(what, r, g.valid_until);
     if (a.taken && unconfirmed_[r.client]) {
       report_error("no replica confirmed the lock (WAIT)");
-      const auto undone = co_await give_up(what, taking_back(r));
+      const auto undone = co_await give_up(what, r.follow_up());
       ending = ending_of_undone(undone);
       break;
     }
@@ -137,7 +140,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
       place.emplace(*messages_[what.place], scratch_);
     }
     if (!place->confirmed()) {
-      const bool confirmed = co_await place->confirm(r.deadline);
+      const bool confirmed = co_await place->confirm(r);
       if (confirmed) continue;
       if (!in_time(r)) break;
       report_error("the pub/sub connection failed");
@@ -146,12 +149,13 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
     }
     // Redisson asks again before its first wait, even if the instance had subscribed already.
     if (is_first) continue;
-    const bool woken = co_await place->wait(until_worth_asking(a.pttl_ms, r));
+    was_woken = co_await place->wait(until_worth_asking(a.pttl_ms, r));
     if (in_time(r)) continue;
-    if (woken) place->hand_on();
+    if (was_woken) place->hand_on();
     break;
   }
-  if (place && has_queue()) co_await client(r, what.place).replace_if_stale(r.answer_by());
+  if (place && has_queue())
+    co_await client(r, what.place).replace_if_stale(call_limits{r}.reply_by(loop_.now()));
   gave_up_waiting(what, r, wait);
   co_return ending;
 }

@@ -10,8 +10,7 @@
 // Each attempt writes another value, so that undoing one attempt never releases another.
 //
 // Tries once: the random delay before the next try is the workload's retry policy. Waits for every
-// place and not only for the quickest majority, so that no answer is left on a connection. Undoing
-// is no new attempt: it may begin after the deadline, within the grace.
+// place and not only for the quickest majority, so that no answer is left on a connection.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -55,7 +54,7 @@ class redlock_session final : public lock_session {
     }
     if (taken.yes >= needed_) report_error("the lease expired before a majority had replied");
     const std::vector<vote> undoing =
-        co_await ask_all(taking_back(r), step::give_up, value, &taking);
+        co_await ask_all(r.follow_up(), step::give_up, value, &taking);
     const auto ending = ending_of_failure(taken, left_over(taking, undoing), needed_);
     if (ending.in_doubt()) held_.try_emplace({r.client, r.key}, value);
     co_return ending;
@@ -87,14 +86,14 @@ class redlock_session final : public lock_session {
     return at == held_.end() ? owner(r) : at->second;
   }
 
-  // Asks all places, except those `unasked` in `before`, if given: there is nothing to undo.
+  // Asks all places, except those unsent in `before`, if given: there is nothing to undo.
   // `value` and `before` must outlive the call.
   task<std::vector<vote>> ask_all(request r, step what, const std::string& value,
                                   const std::vector<vote>* before = nullptr) {
     std::vector<vote> each(places(), vote::unasked);
     scope asking{loop_};
     for (std::size_t i = 0; i < places(); ++i) {
-      const bool nothing_there = before != nullptr && (*before)[i] == vote::unasked;
+      const bool nothing_there = before != nullptr && is_unsent((*before)[i]);
       if (!nothing_there) asking.spawn(ask(r, what, value, i, each[i]));
     }
     co_await asking.join();
@@ -102,8 +101,8 @@ class redlock_session final : public lock_session {
   }
 
   task<void> ask(request r, step what, const std::string& value, std::size_t place, vote& to) {
-    const time_point patience = loop_.now() + node_timeout_;
-    const time_limit limit{std::min(r.deadline, patience), std::min(r.answer_by(), patience)};
+    time_limit limit{r};
+    limit.node_timeout = node_timeout_;
     const auto said = co_await asked(r, what, value, client(r, place), limit);
     to = vote_of(said, said.done() && is_yes(said.value()));
   }

@@ -39,7 +39,7 @@ class setnx_session : public lock_session {
     const auto said = co_await client(r).command(r, "SETNX", key(r), "1");
     const auto ending = done_if(said, 1, grant{}, refusal::busy);
     if (by_ == granted_by::answer || !said.done()) co_return ending;
-    const auto there = co_await client(r).command(r, "EXISTS", key(r));
+    const auto there = co_await client(r).command(r.follow_up(), "EXISTS", key(r));
     // Not asked: what SETNX has set is there all the same.
     if (there.refused() && ending.done()) co_return doubt::connection_lost;
     co_return done_if(there, 1, grant{}, refusal::busy);
@@ -64,7 +64,7 @@ class setnx_expire_session final : public setnx_session {
     const auto ending = done_if(taken, 1, g, refusal::busy);
     if (!ending.done()) co_return ending;
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(r.lease).count();
-    const auto bounded = co_await client(r).command(r, "EXPIRE", key(r), seconds);
+    const auto bounded = co_await client(r).command(r.follow_up(), "EXPIRE", key(r), seconds);
     // The key is taken, so this is no refusal; and nobody knows for how long.
     if (bounded.refused()) co_return doubt::connection_lost;
     co_return done_if(bounded, 1, g, refusal::busy);
