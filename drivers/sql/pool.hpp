@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/sql/connector.hpp"
 #include "harness/async/lanes.hpp"
 #include "harness/async/wait_queue.hpp"
@@ -55,19 +56,23 @@ class pool {
     return &s.link;
   }
 
-  // Reserves a connection and opens it if necessary. Returns `deadline` if the pool stays empty and
-  // `unavailable` if the login fails. Throws no_server if retrying cannot help.
-  task<outcome<connection*>> borrow(std::uint32_t client, time_point deadline) {
+  // Reserves a connection and opens it if necessary. Returns `deadline` if the call times out first
+  // and `unavailable` if the login fails. Throws no_server if retrying cannot help.
+  task<outcome<connection*>> borrow(std::uint32_t client, call_limits limits) {
     if (is_bounded()) {
-      const bool admitted = co_await wait_for_turn(client, deadline);
-      if (!admitted) co_return refusal::deadline;
+      const bool admitted = co_await wait_for_turn(client, limits.queue_until(loop_.now()));
+      if (!admitted) {
+        if (limits.queue_refusal() == refusal::unavailable) report(pool_exhausted_cause);
+        co_return limits.queue_refusal();
+      }
     }
     slot& s = idle_slot(client);
     s.borrowed = true;
     if (connector_.is_usable(s.link)) co_return &s.link;
-    const login_result login = co_await reconnect(s, deadline);
-    if (!login.failed()) co_return &s.link;
+    const login_result login = co_await reconnect(s, limits);
+    if (!login.failed() && !limits.has_timed_out(loop_.now())) co_return &s.link;
     give_back(client, s.link);
+    if (!login.failed()) co_return refusal::deadline;
     if (login.for_good) throw no_server(login.why);
     report(login.why);
     co_return refusal::unavailable;
@@ -157,14 +162,15 @@ class pool {
     if (who_.on_login) who_.on_login();
   }
 
-  task<login_result> reconnect(slot& s, time_point deadline) {
+  task<login_result> reconnect(slot& s, call_limits limits) {
     s.link.drop();
     if (!s.last_failure.empty() && loop_.now() < s.retry_at) {
+      const time_point deadline = limits.queue_until(loop_.now());
       co_await loop_.sleep_until(std::min(s.retry_at, deadline));
       if (loop_.now() >= deadline) co_return login_result{.why = s.last_failure};
     }
     if (s.was_connected) ++counters_.reconnects;
-    login_result login = co_await connector_.connect(loop_, s.link, deadline);
+    login_result login = co_await connector_.connect(loop_, s.link, limits.connect_by(loop_.now()));
     s.last_failure = login.why;
     if (login.failed()) {
       s.retry_at = loop_.now() + s.retry_delay.next();

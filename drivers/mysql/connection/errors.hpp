@@ -50,8 +50,6 @@ std::string cause_of(const answer& a);
 
 // Causes of `unavailable` outcomes that are not errors of a statement.
 inline constexpr std::string_view read_only_cause = "the server is read-only (read_only is on)";
-inline constexpr std::string_view too_late_cause =
-    "the deadline passed before the request was sent";
 
 // The reason that a statement failed: "<server>: cannot <doing>: ...". REQUIRES: !a.done().
 std::string sentence(const endpoint& where, std::string_view doing, const answer& a);

@@ -1,31 +1,27 @@
 // Statements that wait inside the server for a lock, ended at the caller's deadline.
 //
-// The server's own timeouts are in whole seconds. KILL QUERY ends a wait at any time; it is sent on
-// a connection of its own, which is opened when first needed.
+// Each statement carries a time limit, so the server normally ends the wait. MySQL has no such
+// limit for an INSERT, and a proxy may remove it. If the reply is overdue, KILL QUERY is sent on a
+// separate connection, which is opened when first needed. A waiter keeps reading its own connection
+// while it queues for that one, and a late grant is kept, so giving up wastes none of the lock's
+// time.
 //
 // A connection id alone proves nothing: a load balancer may send the KILL to another server, and a
 // restarted server reuses ids. So each waiting connection holds a user lock with a random name, its
 // tag, and the KILL statement itself checks that the id holds that tag. After the first KILL that
-// fails, and on connections without a tag, each waiting statement carries a time limit instead.
+// fails, and on connections without a tag, only the time limit remains.
 #pragma once
 
-#include <deque>
 #include <string>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/mysql/connection/connection.hpp"
-#include "harness/async/signal.hpp"
 
 namespace lockmark::mysql {
 
-// How the wait ended.
-struct waited {
-  answer said;
-  bool late = false;  // ended from here at the deadline; the server may have granted all the same
-};
-
-// The time limit for statements that clear up after a wait: the request's grace, but at least a
-// round trip.
-time_point clear_up_by(const loop& l, request r);
+// Comments that limit the run time of a statement. Each server ignores the other's.
+std::string mariadb_time_limit(duration limit);  // goes before the statement
+std::string mysql_time_limit(duration limit);    // goes after SELECT
 
 class killer {
  public:
@@ -34,27 +30,21 @@ class killer {
   // Tags a new connection if possible. A proxy may close the connection instead.
   task<void> tag(connection& c, time_point deadline);
 
-  // Sends the statement and waits until the deadline. If the server itself ends the wait at about
-  // that time, at `server_limit`, this waits until shortly after it. Otherwise KILL QUERY or a time
-  // limit ends the wait. If no reply proves that the server has stopped waiting, the connection is
-  // cut.
-  task<waited> wait(connection& c, std::string sql, time_point server_limit, request r);
+  // Sends a statement that should end by the deadline, and returns its reply. If there is none, the
+  // connection is closed and the answer is unknown.
+  task<answer> wait(connection& c, std::string sql, call_limits limits);
 
   void quit() { link_.quit(); }
 
  private:
-  enum class kill_result : std::uint8_t { done, impossible, unknown };
-
-  task<kill_result> kill_query(const connection& whose, time_point deadline);
-  task<bool> take_turn(time_point deadline);
-  void end_turn();
+  task<bool> kill_query(const connection& whose, time_point deadline);
 
   loop& loop_;
   connection link_;
   std::string prefix_;
   bool can_kill_ = true;
-  bool busy_ = false;
-  std::deque<signal*> queue_;  // callers that wait for link_
+  bool busy_ = false;      // link_ is in use
+  duration round_trip_{};  // of the most recent tag
 };
 
 }  // namespace lockmark::mysql

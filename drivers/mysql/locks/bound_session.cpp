@@ -8,13 +8,12 @@ namespace lockmark::mysql {
 
 task<outcome<grant>> bound_session::acquire(request r) {
   if (r.joins) co_return co_await join(r);
-  if (loop_.now() >= r.deadline) co_return unavailable(too_late_cause);
   if (hold* const held = find(r)) {
     const outcome<grant> again = co_await take(*held->link, r, held->depth);
     if (again.done()) ++held->depth;
     co_return again;
   }
-  const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+  const outcome<connection*> lent = co_await pool_.borrow(r.client, r);
   if (!lent.done()) co_return lent.without_value<grant>();
   connection& c = *lent.value();
   const outcome<grant> end = co_await take(c, r, 0);
@@ -31,7 +30,6 @@ task<outcome<grant>> bound_session::acquire(request r) {
 // A transaction that fails is rolled back with all its keys, so its refusal must not invite a
 // retry.
 task<outcome<grant>> bound_session::join(request r) {
-  if (loop_.now() >= r.deadline) co_return refusal::deadline;
   member& m = members_[r.client];
   if (m.holds.empty() || !is_intact(r, *m.latest)) co_return refusal::unavailable;
   connection& c = *m.latest;

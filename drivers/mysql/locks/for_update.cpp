@@ -1,17 +1,15 @@
 // mysql/for_update: the row of a key is locked by SELECT ... FOR UPDATE, freed by COMMIT.
 //
 // acquire   SELECT @@read_only FROM lockmark_<run>_for_update
-//           WHERE name='<key>' FOR UPDATE WAIT <s>
+//           WHERE name='<key>' FOR UPDATE
 // release   COMMIT
 //
 // Autocommit is off, so the SELECT opens the transaction: two commands per cycle. Neither writes,
 // so neither waits for the disk. InnoDB queues the waiters and wakes one of them. A server that has
 // become a replica meanwhile also grants row locks: hence @@read_only.
 //
-// Servers limit waits in whole seconds only. At the deadline KILL QUERY from the session's control
-// connection ends the wait, which is then rolled back; the rollback's answer proves that nothing
-// was taken. Waits of whole seconds end by themselves. MySQL has no WAIT clause and reads it as a
-// comment: there KILL ends every wait.
+// InnoDB's own timeout is in whole seconds, so a time limit on the statement ends the wait instead
+// (killer.hpp). The transaction is then rolled back.
 //
 // With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction. At
 // REPEATABLE READ, that SELECT has locked a gap, and the inserts of two clients can deadlock.
@@ -19,9 +17,6 @@
 // A broken connection loses its lock: the server rolls back when it notices. Reentrancy is counted
 // here, per session. Galera nodes do not share row locks.
 #include <fmt/core.h>
-
-#include <algorithm>
-#include <chrono>
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/locks/bound_session.hpp"
@@ -57,69 +52,60 @@ class for_update_session final : public bound_session {
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
   task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
-  task<waited> lock_row(connection& c, request r);
-  task<waited> create_row(connection& c, request r);
-  std::string statement(request r, std::int64_t seconds) const;
-  task<outcome<grant>> roll_back(connection& c, request r, waited end);
+  task<answer> lock_row(connection& c, request r);
+  task<answer> create_row(connection& c, request r);
+  task<outcome<grant>> roll_back(connection& c, request r, answer locked);
 
   const variant how_;
 };
 
-std::string for_update_session::statement(request r, std::int64_t seconds) const {
-  std::string sql = fmt::format("SELECT @@global.read_only FROM {}", rows_.name());
-  sql += how_.indexed ? rows_.where(r.key) : fmt::format(" WHERE plain={}", rows_.key(r.key));
+task<answer> for_update_session::lock_row(connection& c, request r) {
+  const std::string row = fmt::format(
+      "@@global.read_only FROM {}{} FOR UPDATE", rows_.name(),
+      how_.indexed ? rows_.where(r.key) : fmt::format(" WHERE plain={}", rows_.key(r.key)));
   switch (how_.wait) {
-    case patience::nowait: return sql += " FOR UPDATE NOWAIT";
-    case patience::skip_locked: return sql += " FOR UPDATE SKIP LOCKED";
+    case patience::nowait: return c.query("SELECT " + row + " NOWAIT", reply_by(r));
+    case patience::skip_locked: return c.query("SELECT " + row + " SKIP LOCKED", reply_by(r));
     case patience::yes: break;
   }
-  return sql += fmt::format(" FOR UPDATE /*M! WAIT {} */", seconds);
-}
-
-task<waited> for_update_session::lock_row(connection& c, request r) {
-  const time_point now = loop_.now();
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(r.deadline - now);
-  return killer_.wait(c, statement(r, std::max<std::int64_t>(1, seconds.count())), now + seconds,
-                      r);
+  const duration left = r.deadline - loop_.now();
+  return killer_.wait(c, mariadb_time_limit(left) + "SELECT " + mysql_time_limit(left) + row, r);
 }
 
 // Locks the new row again, so that the result has the same form as that of an existing one.
-task<waited> for_update_session::create_row(connection& c, request r) {
+task<answer> for_update_session::create_row(connection& c, request r) {
   std::string sql =
-      fmt::format("INSERT INTO {} (name) VALUES ({})", rows_.name(), rows_.key(r.key));
-  waited end = co_await killer_.wait(c, std::move(sql), time_point::max(), r);
+      fmt::format("{}INSERT INTO {} (name) VALUES ({})",
+                  mariadb_time_limit(r.deadline - loop_.now()), rows_.name(), rows_.key(r.key));
+  answer inserted = co_await killer_.wait(c, std::move(sql), r);
   // A rollback after a lost race would drop the attempt's earlier keys.
-  const bool exists = end.said.done() || (r.joins && end.said.error == error_number::duplicate_key);
-  if (end.late || !exists) co_return end;
+  const bool exists = inserted.done() || (r.joins && inserted.error == error_number::duplicate_key);
+  if (!exists) co_return inserted;
   co_return co_await lock_row(c, r);
 }
 
 task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned depth) {
   if (depth > 0) co_return grant{};
-  waited end = co_await lock_row(c, r);
-  if (how_.creates_rows && !end.late && end.said.done() && end.said.empty()) {
-    end = co_await create_row(c, r);
-  }
-  const answer& a = end.said;
+  answer a = co_await lock_row(c, r);
+  if (how_.creates_rows && a.done() && a.empty()) a = co_await create_row(c, r);
   if (a.unknown) co_return in_doubt(a);
   const bool skipped = how_.wait == patience::skip_locked && a.empty();
-  if (end.late || !a.done() || skipped) co_return co_await roll_back(c, r, std::move(end));
+  if (!a.done() || skipped) co_return co_await roll_back(c, r, std::move(a));
   expect_row(a);
   if (!is_read_only(a.at(0, 1).text(0))) co_return grant{};
   c.drop();
   co_return unavailable(read_only_cause);
 }
 
-// `end`: the SELECT ended with an error, without a row, or too late.
-task<outcome<grant>> for_update_session::roll_back(connection& c, request r, waited end) {
-  const answer& locked = end.said;
-  const answer a = co_await c.query("ROLLBACK", clear_up_by(loop_, r));
+// `locked`: the SELECT ended with an error or without a row.
+task<outcome<grant>> for_update_session::roll_back(connection& c, request r, answer locked) {
+  const answer a = co_await c.query("ROLLBACK", reply_by(r));
   if (!a.done() || is_for_another_server(locked.error)) c.drop();
   const refusal kept_out = how_.wait == patience::yes ? refusal::deadline : refusal::busy;
   switch (locked.error) {
     case 0:
       if (!a.done()) co_return in_doubt(a);
-      co_return end.late ? refusal::deadline : kept_out;
+      co_return kept_out;
     case error_number::lock_wait_timeout:
     case error_number::locked_nowait: co_return kept_out;
     case error_number::statement_timeout:
@@ -141,7 +127,7 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, wai
 
 task<outcome<nothing>> for_update_session::give(connection& c, request r, bool is_last) {
   if (!is_last) co_return nothing{};
-  const answer a = co_await c.query("COMMIT", r.answer_by());
+  const answer a = co_await c.query("COMMIT", reply_by(r));
   if (a.done()) co_return nothing{};
   c.drop();  // ends the transaction, whatever became of the COMMIT
   // A write on another member of the cluster has rolled back this transaction.

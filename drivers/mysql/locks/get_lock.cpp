@@ -7,7 +7,7 @@
 // it is neither replicated nor shared among Galera nodes, and gone after a failover.
 //
 // MariaDB accepts fractions of a second, and names of 192 characters. MySQL accepts whole seconds
-// (a comment for MariaDB hides the fraction; KILL QUERY ends the wait in time) and 64 characters,
+// (a comment for MariaDB hides the fraction; a statement limit ends the wait) and 64 characters,
 // and takes names that differ only in case for the same. MySQL's deadlocks between user locks are
 // error 3058.
 #include <fmt/compile.h>
@@ -31,7 +31,7 @@ class get_lock_session final : public bound_session {
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
   task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
   outcome<grant> failed(connection& c, const answer& a) const;
-  task<answer> unlock(connection& c, request r, time_point deadline);
+  task<answer> unlock(connection& c, request r);
 
   std::string lock_name(const request& r) const {
     return literal(rows_.stem() + '_' + rows_.keys().name(r.key));
@@ -41,12 +41,13 @@ class get_lock_session final : public bound_session {
 task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
   const duration left = std::max(duration{}, r.deadline - loop_.now());
   const std::int64_t us = std::chrono::ceil<std::chrono::microseconds>(left).count();
-  std::string sql =
-      fmt::format(FMT_COMPILE("SELECT GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
-                  lock_name(r), us / 1'000'000, us % 1'000'000,
-                  std::chrono::ceil<std::chrono::seconds>(left).count());
-  const waited end = co_await killer_.wait(c, std::move(sql), r.deadline, r);
-  const answer& a = end.said;
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
+  const bool needs_limit = depth == 0 && seconds - left >= std::chrono::milliseconds{1};
+  std::string sql = fmt::format(
+      FMT_COMPILE("SELECT {}GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
+      needs_limit ? mysql_time_limit(left) : "", lock_name(r), us / 1'000'000, us % 1'000'000,
+      seconds.count());
+  const answer a = co_await killer_.wait(c, std::move(sql), r);
   // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
   const bool interrupted = a.error == error_number::interrupted ||
                            a.error == error_number::statement_timeout ||
@@ -54,22 +55,22 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
   if (interrupted && depth > 0) co_return refusal::deadline;
   if (!a.done() && !interrupted) {
     const outcome<grant> why = failed(c, a);
-    if (end.late && why.refused(refusal::busy)) co_return refusal::deadline;
+    if (loop_.now() >= r.deadline && why.refused(refusal::busy)) co_return refusal::deadline;
     if (r.joins && why.refused(refusal::busy)) co_return refusal::deadlock;
     co_return why;
   }
   if (a.done()) {
     const row said = a.at(0, 2);
     const bool granted = said.cell(0) && said.number(0) == 1;
-    if (granted && !end.late && !is_read_only(said.text(1))) co_return grant{};
+    if (granted && !is_read_only(said.text(1))) co_return grant{};
     if (!granted) co_return refusal::deadline;  // 0: timed out; NULL: killed
   }
-  const answer gone = co_await unlock(c, r, clear_up_by(loop_, r));
+  const answer gone = co_await unlock(c, r);
   if (!gone.done()) {
     c.drop();
     co_return in_doubt(gone);
   }
-  if (end.late || interrupted) co_return refusal::deadline;
+  if (interrupted) co_return refusal::deadline;
   c.drop();
   co_return unavailable(read_only_cause);
 }
@@ -86,12 +87,12 @@ outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
   }
 }
 
-task<answer> get_lock_session::unlock(connection& c, request r, time_point deadline) {
-  return c.query(fmt::format(FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r)), deadline);
+task<answer> get_lock_session::unlock(connection& c, request r) {
+  return c.query(fmt::format(FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r)), reply_by(r));
 }
 
 task<outcome<nothing>> get_lock_session::give(connection& c, request r, bool /*is_last*/) {
-  const answer a = co_await unlock(c, r, r.answer_by());
+  const answer a = co_await unlock(c, r);
   if (!a.done()) {
     c.drop();  // the server frees it when it notices
     co_return in_doubt(a);

@@ -123,6 +123,7 @@ task<outcome<grant>> optimistic_session::acquire(request r) {
   if (inserts_) {
     const outcome<nothing> there = co_await insert(r);
     if (!there.done()) co_return there.without_value<grant>();
+    r = r.follow_up();
   }
   std::string sql = fmt::format("SELECT {}, value{} FROM {}{}", by_.column, by_.more, rows_.name(),
                                 rows_.where(r.key));

@@ -92,6 +92,7 @@ task<outcome<grant>> shedlock_session::acquire(request r) {
     if (known_.size() >= small_key_space) known_.clear();
     if (inserted.done() || inserted.refused(refusal::busy)) known_.insert(r.key);
     if (!inserted.refused(refusal::busy)) co_return inserted;
+    r = r.follow_up();
   }
   std::string sql = update(lock(r), times(r));
   co_return co_await hold(r, std::move(sql), "update a lock's row");

@@ -51,11 +51,10 @@ doubt table_session::in_doubt(const answer& failed) const {
 
 task<outcome<answer>> table_session::ask(sql::pool<connector>& from, request r, std::string sql,
                                          std::string_view doing) {
-  if (loop_.now() >= r.deadline) co_return unavailable(too_late_cause);
-  const outcome<connection*> lent = co_await from.borrow(r.client, r.deadline);
+  const outcome<connection*> lent = co_await from.borrow(r.client, r);
   if (!lent.done()) co_return lent.without_value<answer>();
   connection& c = *lent.value();
-  answer a = co_await c.query(std::move(sql), r.answer_by());
+  answer a = co_await c.query(std::move(sql), reply_by(r));
   if (is_for_another_server(a.error)) c.drop();
   from.give_back(r.client, c);
   if (a.unknown) co_return in_doubt(a);

@@ -54,6 +54,9 @@ class table_session : public session {
   refusal unavailable(std::string_view cause) const;
   doubt in_doubt(const answer& failed) const;
 
+  // The time limit of a statement that is sent now.
+  time_point reply_by(const request& r) const { return call_limits{r}.reply_by(loop_.now()); }
+
   // The request's owner, as a literal.
   std::string owner(request r) const { return literal(owner_name(id_, r.client)); }
 

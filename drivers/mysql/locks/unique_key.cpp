@@ -84,7 +84,8 @@ task<outcome<grant>> unique_key_session::acquire(request r) {
   std::string sql = insert(r);
   const outcome<answer> end = co_await ask(r, std::move(sql), "insert a key's row");
   if (!end.done()) co_return end.without_value<grant>();
-  if (end.value().error == error_number::duplicate_key) co_return co_await enter_again(r);
+  if (end.value().error == error_number::duplicate_key)
+    co_return co_await enter_again(r.follow_up());
   co_return grant{.valid_until = sweep_ ? asked + *sweep_ : time_point::max()};
 }
 

@@ -13,8 +13,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr duration round_trip_limit = milliseconds{250};
-
 // A wait may end this much after its deadline, so that the next one need not say when it ends.
 constexpr milliseconds late_end{10};
 
@@ -32,8 +30,6 @@ std::vector<const statement*> bound_lock::prepared() const {
 }
 
 task<outcome<grant>> bound_session::acquire(request r) {
-  if (r.joins && loop_.now() >= r.deadline) co_return refusal::deadline;
-  if (is_too_late(r)) co_return refusal::unavailable;
   member& m = members_[r.client];
   hold* const held = find(r);
   if (held != nullptr && lock_.in_transaction) {
@@ -47,12 +43,12 @@ task<outcome<grant>> bound_session::acquire(request r) {
                   : r.joins       ? m.holds.back().link
                                   : pool_.at_hand(r.client);
   if (c == nullptr) {
-    const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+    const outcome<connection*> lent = co_await pool_.borrow(r.client, r);
     if (!lent.done()) co_return lent.without_value<grant>();
     c = lent.value();
   }
   send(*c, r, lock_.lock, lock_.in_transaction && !r.joins);
-  co_await c->ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
+  co_await c->ended(call_limits{r}.blocking_reply_by(loop_.now()));
   answer a = c->answered();
   if (!lock_.insert.sql.empty() && a.done() && a.empty()) a = co_await create_row(*c, r);
   const outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
@@ -73,7 +69,7 @@ task<answer> bound_session::create_row(connection& c, request r) const {
   answer a;
   for (const statement* next : {&lock_.insert, &lock_.lock}) {
     send(c, r, *next, false);
-    co_await c.ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
+    co_await c.ended(call_limits{r}.blocking_reply_by(loop_.now()));
     a = c.answered();
     if (!a.done() || !a.empty()) break;
   }
@@ -137,7 +133,7 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
 task<bool> bound_session::undo(connection& c, request r) const {
   if (!c.connected()) co_return true;  // it may only be read, so there is no lock
   send_unlock(c, r, lock_.rollback);
-  co_await c.ended(std::max(r.answer_by(), loop_.now() + round_trip_limit));
+  co_await c.ended(reply_by(r));
   const answer a = c.answered();
   if (a.done()) co_return true;
   pool_.report(sentence(c.where(), "undo a failed attempt", a));
@@ -155,12 +151,12 @@ task<outcome<nothing>> bound_session::release(request r) {
   const bool is_last = !holds_any_on(r, c);
   if (!is_last && lock_.in_transaction) co_return nothing{};
   send_unlock(c, r, lock_.commit);
-  co_await c.ended(r.answer_by());
+  co_await c.ended(reply_by(r));
   answer a = c.answered();
   if (lock_.in_transaction && !a.unknown && a.sqlstate == state::query_canceled) {
     // A very short statement_timeout can cancel COMMIT too. A rollback frees the lock just as well.
     c.wait_limit_ms = 0;
-    a = co_await c.query("ROLLBACK", r.answer_by());
+    a = co_await c.query("ROLLBACK", reply_by(r));
   }
   const outcome<nothing> end = judge_release(c, a);
   if (is_last) pool_.give_back(r.client, c);

@@ -41,23 +41,16 @@ task<void> lock_session::close() {
   co_return;
 }
 
-bool lock_session::is_too_late(request r) const {
-  if (loop_.now() < r.deadline) return false;
-  pool_.report("the deadline passed before the request was sent");
-  return true;
-}
-
 task<outcome<answer>> lock_session::ask(sql::pool<connector>& from, request r, step s,
                                         std::string_view doing) {
-  if (is_too_late(r)) co_return refusal::unavailable;
   connection* c = from.at_hand(r.client);
   if (c == nullptr) {
-    const outcome<connection*> lent = co_await from.borrow(r.client, r.deadline);
+    const outcome<connection*> lent = co_await from.borrow(r.client, r);
     if (!lent.done()) co_return lent.without_value<answer>();
     c = lent.value();
   }
   c->send(s);
-  co_await c->ended(r.answer_by());
+  co_await c->ended(reply_by(r));
   answer a = c->answered();
   if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c->drop();
   from.give_back(r.client, *c);

@@ -45,8 +45,8 @@ class lock_session : public session {
   // others were in its way.
   task<outcome<nothing>> change(request r, step s, std::string_view doing, refusal none);
 
-  // Whether the request's deadline has passed; if so, reports that as the cause of its failure.
-  bool is_too_late(request r) const;
+  // The time limit of a statement that is sent now.
+  time_point reply_by(const request& r) const { return call_limits{r}.reply_by(loop_.now()); }
 
   // As stored in rows.
   const std::string& owner(request r) const { return owners_[r.client]; }
