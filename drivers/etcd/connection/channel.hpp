@@ -17,6 +17,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/etcd/connection/grpc_session.hpp"
 #include "drivers/etcd/connection/servers.hpp"
 #include "drivers/etcd/connection/status.hpp"
@@ -26,14 +27,6 @@
 #include "harness/driver.hpp"
 
 namespace lockmark::etcd {
-
-// When a call may begin, and until when its answer is awaited.
-struct call_limits {
-  call_limits(time_point both) : begin(both), answer(both) {}
-  call_limits(time_point b, time_point a) : begin(b), answer(a) {}
-  time_point begin;
-  time_point answer;
-};
 
 struct answer {
   enum class ending : std::uint8_t {

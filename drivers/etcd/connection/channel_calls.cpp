@@ -83,21 +83,23 @@ std::string channel::exchange::complaint() const {
 task<answer> channel::call(std::string_view path, std::string request, call_limits until) {
   answer said;
   backoff delays;
+  const time_point start = loop_.now();
+  const time_point retry_until = until.connect_by(start);
   for (bool repeated = false;; repeated = true) {
-    if (!open_) co_await connected_by(until.begin);
-    if (!open_) break;
-    if (loop_.now() >= until.begin) {
-      if (!repeated) note_error("the deadline passed before the request could be sent");
+    if (!open_) co_await connected_by(until.queue_until(start));
+    if (!open_ || (repeated && loop_.now() >= retry_until)) break;
+    if (until.is_exhausted(loop_.now())) {
+      note_error("no time was left to send the request");
       break;
     }
     const std::uint64_t used = token_number_;
-    said = co_await ask(path, request, until.answer);
+    said = co_await ask(path, request, until.reply_by(loop_.now()));
     if (said.what == trouble::token_ended) {
-      co_await log_in_again(used, until.begin);
+      co_await log_in_again(used, retry_until);
     } else if (said.ended != answer::ending::unsent) {
       co_return said;
     } else if (repeated) {
-      co_await loop_.sleep_until(std::min(until.begin, loop_.now() + delays.next()));
+      co_await loop_.sleep_until(std::min(retry_until, loop_.now() + delays.next()));
     }
   }
   said = {};

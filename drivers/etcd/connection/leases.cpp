@@ -26,7 +26,7 @@ std::int64_t whole_seconds(duration asked) {
 }
 
 task<std::shared_ptr<lease>> lease_keeper::grant(duration ttl, call_limits until) {
-  co_await channel_.connected_by(until.begin);
+  co_await channel_.connected_by(until.queue_until(loop_.now()));
   const time_point asked_at = loop_.now();
   const answer said = co_await channel_.call(grant_path, lease_request(whole_seconds(ttl)), until);
   if (!said.ok()) co_return nullptr;
@@ -34,6 +34,7 @@ task<std::shared_ptr<lease>> lease_keeper::grant(duration ttl, call_limits until
   auto made = std::make_shared<lease>();
   made->id = granted.id;
   made->ttl = seconds_of(granted.ttl_s);
+  made->grant_latency = loop_.now() - asked_at;
   made->valid_until = asked_at + made->ttl;
   made->ask_at = loop_.now() + made->ttl / 3;
   kept_.push_back(made);

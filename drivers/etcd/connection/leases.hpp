@@ -21,6 +21,7 @@ namespace lockmark::etcd {
 struct lease {
   lease_id id = 0;
   duration ttl{};
+  duration grant_latency{};  // how long the server took to create it
   time_point valid_until{};  // by our clock; the server ends it no earlier
   bool over = false;         // the server has said so
   bool revoking = false;     // its end is expected

@@ -53,22 +53,21 @@ class service_session final : public lock_session {
     }
   }
 
-  task<outcome<grant>> take(request r, limits until, hold& mine) override {
+  task<outcome<grant>> take(request r, call_limits until, hold& mine) override {
     mine.key = fmt::format("{}/{:x}", key_of(r), mine.under->id);
     bool may_be_queued = false;
     backoff delays{std::chrono::milliseconds{2}, std::chrono::milliseconds{50}};
-    while (true) {
-      if (!etcd().connected()) co_await etcd().connected_by(until.wait_until);
-      if (!etcd().connected()) break;
-      if (loop_.now() >= until.wait_until) {
-        etcd().note_error("the deadline passed before the request could be sent");
-        break;
-      }
+    for (bool is_retry = false;; is_retry = true) {
+      if (!etcd().connected()) co_await etcd().connected_by(until.wait_until());
+      if (!etcd().connected() || (is_retry && loop_.now() >= until.wait_until())) break;
       channel::exchange lock{etcd()};
       if (!lock.begin(lock_path, lock_request(key_of(r), mine.under->id))) continue;
-      task<bool> reply = jwt_defect_.empty()
-                             ? lock.ended_by(until.wait_until)
-                             : wait_while_token_lasts(lock, mine.key, until.wait_until);
+      // Lock has no timeout of its own. It is not canceled before it could have taken a free key,
+      // which is one write, like the creation of a lease.
+      const time_point cancel_at =
+          std::max(until.wait_until(), loop_.now() + 2 * mine.under->grant_latency);
+      task<bool> reply = jwt_defect_.empty() ? lock.ended_by(cancel_at)
+                                             : wait_while_token_lasts(lock, mine.key, cancel_at);
       const bool in_time = co_await std::move(reply);
       if (!in_time) co_return co_await give_up_lease(r, mine, too_late(), until);
       const answer said = lock.result();
@@ -81,9 +80,9 @@ class service_session final : public lock_session {
       // The expired token may be another client's, because the server's waiters share one watch
       // stream. A read logs in again only if it is ours.
       if (said.what == trouble::token_ended) {
-        co_await etcd().call(range_path, get_request(mine.key), until.wait_until);
+        co_await etcd().call(range_path, get_request(mine.key), until);
       }
-      co_await loop_.sleep_until(std::min(until.wait_until, loop_.now() + delays.next()));
+      co_await loop_.sleep_until(std::min(until.wait_until(), loop_.now() + delays.next()));
     }
     if (may_be_queued) co_return co_await give_up_lease(r, mine, too_late(), until);
     co_return refusal::unavailable;
@@ -99,8 +98,8 @@ class service_session final : public lock_session {
   }
 
   // The server does not say whether the key was there.
-  task<outcome<nothing>> give_back(hold mine, limits until) override {
-    const answer said = co_await etcd().call(unlock_path, unlock_request(mine.key), until.calls());
+  task<outcome<nothing>> give_back(hold mine, call_limits until) override {
+    const answer said = co_await etcd().call(unlock_path, unlock_request(mine.key), until);
     if (said.ok()) co_return nothing{};
     if (said.refused()) co_return doubt::connection_lost;
     co_return doubt_of(said);

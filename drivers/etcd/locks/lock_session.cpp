@@ -13,15 +13,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration one_round_trip = 700ms;
 constexpr duration revoking_within = 2s;  // at close
 // The time for confirming a watch, in addition to a few round trips.
 constexpr duration confirm_watch_within = 100ms;
 
 }  // namespace
-
-limits::limits(const request& r)
-    : wait_until(r.deadline), answer_by(std::max(r.answer_by(), r.deadline + one_round_trip)) {}
 
 lock_session::lock_session(loop& l, const instance& who, const session_setup& setup)
     : loop_(l),
@@ -84,7 +80,7 @@ lock_session::hold* lock_session::find_hold(const request& r) {
 // A client that holds the key already would be granted it again, and its first release would end
 // both. A mutex is not taken twice.
 task<outcome<grant>> lock_session::acquire(request r) {
-  const limits until(r);
+  const call_limits until(r);
   if (find_hold(r) != nullptr) {
     co_await loop_.sleep_until(r.deadline);
     co_return refusal::deadline;
@@ -96,9 +92,9 @@ task<outcome<grant>> lock_session::acquire(request r) {
   co_return got;
 }
 
-task<outcome<grant>> lock_session::try_once(request r, limits until) {
+task<outcome<grant>> lock_session::try_once(request r, call_limits until) {
   hold mine;
-  mine.under = co_await lease_of(r.client, until.calls());
+  mine.under = co_await lease_of(r.client, until);
   if (!mine.under) co_return refusal::unavailable;
   outcome<grant> got = co_await take(r, until, mine);
   // Under a lease that may have ended meanwhile, as while this process was stopped, nothing is
@@ -128,7 +124,7 @@ task<outcome<nothing>> lock_session::release(request r) {
   if (held == nullptr) co_return refusal::not_owner;
   const hold mine = *held;
   holds_.erase(owner_of_key{r.key, r.client});
-  const auto gone = co_await give_back(mine, limits(r));
+  const auto gone = co_await give_back(mine, r);
   if (gone.in_doubt()) on_error_(channel_->last_error());
   const auto current = lease_of_.find(r.client);
   const bool is_old = current == lease_of_.end() || current->second != mine.under;
@@ -138,8 +134,8 @@ task<outcome<nothing>> lock_session::release(request r) {
 
 // Where nothing could be sent, the key is still there, and nobody will come back for it: a doubt,
 // too.
-task<outcome<nothing>> lock_session::give_back(hold mine, limits until) {
-  const answer said = co_await channel_->call(delete_path, delete_request(mine.key), until.calls());
+task<outcome<nothing>> lock_session::give_back(hold mine, call_limits until) {
+  const answer said = co_await channel_->call(delete_path, delete_request(mine.key), until);
   if (said.refused()) co_return doubt::connection_lost;
   if (!said.ok()) co_return doubt_of(said);
   const std::int64_t deleted = channel_->believed(read_deleted(said.body), delete_path);
@@ -147,9 +143,9 @@ task<outcome<nothing>> lock_session::give_back(hold mine, limits until) {
   co_return nothing{};
 }
 
-task<outcome<grant>> lock_session::give_up(hold mine, refusal why, limits until) {
+task<outcome<grant>> lock_session::give_up(hold mine, refusal why, call_limits until) {
   const answer said =
-      co_await channel_->call(delete_path, delete_request(mine.key), until.undoing());
+      co_await channel_->call(delete_path, delete_request(mine.key), until.follow_up());
   if (said.ok()) {
     channel_->believed(read_deleted(said.body), delete_path);
     co_return why;
@@ -159,7 +155,8 @@ task<outcome<grant>> lock_session::give_up(hold mine, refusal why, limits until)
   co_return doubt_of(said);
 }
 
-task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal why, limits until) {
+task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal why,
+                                                 call_limits until) {
   if (is_used(mine.under)) {
     channel_->note_error(
         "cannot cancel a Lock call because its lease is also used for another key");
@@ -167,7 +164,7 @@ task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal w
   }
   const auto current = lease_of_.find(r.client);
   if (current != lease_of_.end() && current->second == mine.under) lease_of_.erase(current);
-  const bool gone = co_await leases_.end(mine.under, until.answer_by);
+  const bool gone = co_await leases_.end(mine.under, until.reply_by(loop_.now()));
   if (gone) co_return why;
   co_return channel_->connected() ? doubt::deadline : doubt::connection_lost;
 }
@@ -180,14 +177,13 @@ outcome<grant> lock_session::ending_of(const answer& said) {
 
 // Source: waitDeletes of the Go client's concurrency/key.go.
 task<outcome<nothing>> lock_session::wait_for_older(older_than request_for, std::string prefix,
-                                                    revision own, limits until) {
+                                                    revision own, call_limits until) {
   backoff delays{5ms, 100ms};
   bool was_refused = false;
   bool stalled = false;
   while (true) {
     const time_point asked_at = loop_.now();
-    const answer said =
-        co_await channel_->call(range_path, request_for(prefix, own - 1), until.calls());
+    const answer said = co_await channel_->call(range_path, request_for(prefix, own - 1), until);
     auto ended = watch_board::ending::lost;
     if (said.ok()) {
       const found older = channel_->believed(read_found(said.body), range_path);
@@ -195,7 +191,7 @@ task<outcome<nothing>> lock_session::wait_for_older(older_than request_for, std:
       const revision from = older.at + (setup_.watches_ahead ? 1 : 0);
       fastest_read_ = std::min(fastest_read_, loop_.now() - asked_at);
       const duration patience = confirm_watch_within + 4 * fastest_read_;
-      ended = co_await watches_.deletion_of(older.key, from, patience, until.wait_until);
+      ended = co_await watches_.deletion_of(older.key, from, patience, until.wait_until());
     }
     // Early 3.4 releases refuse an expired token as "permission denied", so one refusal is retried.
     // The next read replaces the token if necessary.
@@ -203,15 +199,15 @@ task<outcome<nothing>> lock_session::wait_for_older(older_than request_for, std:
     if (std::exchange(was_refused, refused) && refused) co_return refusal::unavailable;
     stalled =
         stalled || (ended == watch_board::ending::unconfirmed && channel_->token_was_replaced());
-    if (loop_.now() >= until.wait_until) {
+    if (loop_.now() >= until.wait_until()) {
       if (!stalled) co_return too_late();
       channel_->note_error("did not confirm a watch after the auth token expired");
       co_return refusal::unavailable;
     }
     if (ended != watch_board::ending::lost) continue;
-    const bool up = co_await channel_->connected_by(until.wait_until);
+    const bool up = co_await channel_->connected_by(until.wait_until());
     if (!up) co_return refusal::unavailable;
-    co_await loop_.sleep_until(std::min(until.wait_until, loop_.now() + delays.next()));
+    co_await loop_.sleep_until(std::min(until.wait_until(), loop_.now() + delays.next()));
   }
 }
 

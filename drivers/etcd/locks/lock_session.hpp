@@ -35,18 +35,6 @@ struct session_setup {
   bool watches_ahead = false;
 };
 
-// When the steps of an attempt end. Waiting for a turn ends at the deadline; an answer still due
-// then gets somewhat longer, the "one round trip" of the contract, because without it the attempt
-// would end in doubt.
-struct limits {
-  explicit limits(const request& r);
-  call_limits calls() const { return {wait_until, answer_by}; }
-  // For taking back what was taken.
-  call_limits undoing() const { return {answer_by, answer_by}; }
-  time_point wait_until;
-  time_point answer_by;
-};
-
 class lock_session : public session {
  public:
   lock_session(loop& l, const instance& who, const session_setup& setup);
@@ -78,22 +66,22 @@ class lock_session : public session {
   // The lock itself: fills in what it takes. Unless done, nothing is held, or it ends with the
   // lease, which the caller gives up for any doubt. Awaited at once by the owner of `mine`.
   // refusal::not_owner: the lease has ended, and nothing was taken; there will be another attempt.
-  virtual task<outcome<grant>> take(request r, limits until, hold& mine) = 0;
+  virtual task<outcome<grant>> take(request r, call_limits until, hold& mine) = 0;
   // Done: the key was there, and no longer is. In doubt: it ends with the lease, as above.
-  virtual task<outcome<nothing>> give_back(hold mine, limits until);
+  virtual task<outcome<nothing>> give_back(hold mine, call_limits until);
 
   // Waits until no key below `prefix` is older than a client's own, watching the youngest of those.
   // Done: its turn has come. A refusal: its turn has not come, and its own key is still to be
   // deleted. `request_for`: of messages.hpp.
   using older_than = std::string (*)(std::string_view prefix, revision latest);
   task<outcome<nothing>> wait_for_older(older_than request_for, std::string prefix, revision own,
-                                        limits until);
+                                        call_limits until);
 
   // Deletes the key of an attempt that ends with `why`; in doubt if that cannot be known.
-  task<outcome<grant>> give_up(hold mine, refusal why, limits until);
+  task<outcome<grant>> give_up(hold mine, refusal why, call_limits until);
 
   // The same, by revoking the lease. In doubt if the client holds something else under it.
-  task<outcome<grant>> give_up_lease(request r, hold mine, refusal why, limits until);
+  task<outcome<grant>> give_up_lease(request r, hold mine, refusal why, call_limits until);
 
   // How an attempt ends whose first change was answered so. REQUIRES: not ok.
   static outcome<grant> ending_of(const answer& said);
@@ -113,7 +101,7 @@ class lock_session : public session {
 
   hold* find_hold(const request& r);
   task<held_lease> lease_of(std::uint32_t client, call_limits until);
-  task<outcome<grant>> try_once(request r, limits until);
+  task<outcome<grant>> try_once(request r, call_limits until);
   bool is_used(const held_lease& under) const;
   void abandon(std::uint32_t client, const held_lease& under);
   task<void> prepare_client(std::uint32_t client, instance who, time_point deadline);

@@ -24,11 +24,11 @@ class mutex_session final : public lock_session {
   using lock_session::lock_session;
 
  private:
-  task<outcome<grant>> take(request r, limits until, hold& mine) override {
+  task<outcome<grant>> take(request r, call_limits until, hold& mine) override {
     const std::string prefix = key_of(r) + '/';
     mine.key = fmt::format("{}{:x}", prefix, mine.under->id);
     const std::string request = enrol_request(mine.key, prefix, mine.under->id);
-    const answer said = co_await etcd().call(txn_path, request, until.calls());
+    const answer said = co_await etcd().call(txn_path, request, until);
     if (!said.ok()) co_return ending_of(said);
     const enrolled place = etcd().believed(read_enrolled(said.body), txn_path);
     const grant granted{static_cast<std::uint64_t>(place.mine)};
@@ -36,7 +36,7 @@ class mutex_session final : public lock_session {
 
     const auto turn = co_await wait_for_older(last_created_request, prefix, place.mine, until);
     if (!turn.done()) co_return co_await give_up(mine, turn.why_refused(), until);
-    const answer seen = co_await etcd().call(range_path, get_request(mine.key), until.calls());
+    const answer seen = co_await etcd().call(range_path, get_request(mine.key), until);
     if (!seen.ok()) co_return co_await give_up(mine, too_late(), until);
     const found own = etcd().believed(read_found(seen.body), range_path);
     if (!own.key.empty()) co_return granted;

@@ -26,11 +26,11 @@ class rw_session final : public lock_session {
   using lock_session::lock_session;
 
  private:
-  task<outcome<grant>> take(request r, limits until, hold& mine) override {
+  task<outcome<grant>> take(request r, call_limits until, hold& mine) override {
     const std::string prefix = key_of(r) + '/';
     mine.key = fmt::format("{}{}/{:x}", prefix, which.own, mine.under->id);
     const std::string request = create_request(mine.key, mine.under->id);
-    const answer said = co_await etcd().call(txn_path, request, until.calls());
+    const answer said = co_await etcd().call(txn_path, request, until);
     if (!said.ok()) co_return ending_of(said);
     const created place = etcd().believed(read_created(said.body), txn_path);
     // Left by an attempt that nobody could take back; it ends with the lease.

@@ -18,6 +18,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "drivers/call_limits.hpp"
 #include "drivers/zookeeper/connection/dialer.hpp"
 #include "drivers/zookeeper/connection/session_socket.hpp"
 #include "harness/async/fd_watch.hpp"
@@ -126,20 +127,20 @@ class handle {
   // Records that a lock node of this session has disappeared although the session is open.
   void note_deleted_node() { last_error_ = "the lock's node was deleted by another client"; }
 
-  // Each sends its request at once and returns by the deadline. They throw no_server once the
+  // Each sends its request at once and returns by its reply_by(). They throw no_server once the
   // server has sent an invalid message (frames.hpp).
   task<reply> create(const std::string& path, const std::string& data, node_kind kind,
-                     time_point deadline);
+                     call_limits until);
   // Reads. The watch `w`, if given, is set if the reply is ok (for exists() also if there is no
   // node), and fires at the next change of what was read.
-  task<reply> get(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
-  task<reply> children(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
-  task<reply> exists(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
-  task<reply> remove(const std::string& path, time_point deadline);
+  task<reply> get(const std::string& path, std::shared_ptr<node_watch> w, call_limits until);
+  task<reply> children(const std::string& path, std::shared_ptr<node_watch> w, call_limits until);
+  task<reply> exists(const std::string& path, std::shared_ptr<node_watch> w, call_limits until);
+  task<reply> remove(const std::string& path, call_limits until);
   // Deletes all of the nodes or none. REQUIRES: deletions_per_request paths.
-  task<reply> remove_all(const std::vector<std::string>& paths, time_point deadline);
+  task<reply> remove_all(const std::vector<std::string>& paths, call_limits until);
   // Lets this server catch up with the leader, so that the next read is no older than this call.
-  task<reply> sync(const std::string& path, time_point deadline);
+  task<reply> sync(const std::string& path, call_limits until);
 
   // Has the server forget a watch of children() that may not have fired. Nobody waits for the
   // answer.
@@ -177,7 +178,7 @@ class handle {
   void free_session();
 
   template <class How>
-  task<reply> ask(body awaited, std::shared_ptr<node_watch> w, time_point deadline, How how);
+  task<reply> ask(body awaited, std::shared_ptr<node_watch> w, call_limits until, How how);
   task<reply> finish(std::shared_ptr<call> c, int queued, time_point deadline);
   void answered(call* c, int code);
   std::optional<body> next_awaited() const;  // by the oldest unanswered request, if there is one

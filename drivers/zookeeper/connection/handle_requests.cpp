@@ -158,11 +158,11 @@ std::optional<body> handle::next_awaited() const {
 
 // `how` makes the library's request and returns its code.
 template <class How>
-task<reply> handle::ask(body awaited, std::shared_ptr<node_watch> w, time_point deadline, How how) {
+task<reply> handle::ask(body awaited, std::shared_ptr<node_watch> w, call_limits until, How how) {
   ++sent_.commands;
   const auto c = std::make_shared<call>(*this, awaited, std::move(w));
   asked_.push_back(c);
-  return finish(c, zk_ == nullptr ? ZINVALIDSTATE : how(c.get()), deadline);
+  return finish(c, zk_ == nullptr ? ZINVALIDSTATE : how(c.get()), until.reply_by(loop_.now()));
 }
 
 void handle::answered(call* c, int code) {
@@ -194,46 +194,45 @@ task<reply> handle::finish(std::shared_ptr<call> c, int queued, time_point deadl
 }
 
 task<reply> handle::create(const std::string& path, const std::string& data, node_kind kind,
-                           time_point deadline) {
+                           call_limits until) {
   const ACL_vector* rights =
       has_login_ && path != root_ ? &ZOO_CREATOR_ALL_ACL : &ZOO_OPEN_ACL_UNSAFE;
-  return ask(body::path_and_stat, nullptr, deadline, [&](call* c) {
+  return ask(body::path_and_stat, nullptr, until, [&](call* c) {
     return zoo_acreate2(zk_, path.c_str(), data.data(), static_cast<int>(data.size()), rights,
                         mode_of(kind), callbacks::on_created, c);
   });
 }
 
-task<reply> handle::get(const std::string& path, std::shared_ptr<node_watch> w,
-                        time_point deadline) {
-  return ask(body::data_and_stat, std::move(w), deadline, [&](call* c) {
+task<reply> handle::get(const std::string& path, std::shared_ptr<node_watch> w, call_limits until) {
+  return ask(body::data_and_stat, std::move(w), until, [&](call* c) {
     return zoo_awget(zk_, path.c_str(), callbacks::on_event_for(c), c->watch.get(),
                      callbacks::on_data, c);
   });
 }
 
 task<reply> handle::children(const std::string& path, std::shared_ptr<node_watch> w,
-                             time_point deadline) {
-  return ask(body::names, std::move(w), deadline, [&](call* c) {
+                             call_limits until) {
+  return ask(body::names, std::move(w), until, [&](call* c) {
     return zoo_awget_children(zk_, path.c_str(), callbacks::on_event_for(c), c->watch.get(),
                               callbacks::on_names, c);
   });
 }
 
 task<reply> handle::exists(const std::string& path, std::shared_ptr<node_watch> w,
-                           time_point deadline) {
-  return ask(body::stat, std::move(w), deadline, [&](call* c) {
+                           call_limits until) {
+  return ask(body::stat, std::move(w), until, [&](call* c) {
     return zoo_awexists(zk_, path.c_str(), callbacks::on_event_for(c), c->watch.get(),
                         callbacks::on_existence, c);
   });
 }
 
-task<reply> handle::remove(const std::string& path, time_point deadline) {
-  return ask(body::nothing, nullptr, deadline,
+task<reply> handle::remove(const std::string& path, call_limits until) {
+  return ask(body::nothing, nullptr, until,
              [&](call* c) { return zoo_adelete(zk_, path.c_str(), -1, callbacks::on_nothing, c); });
 }
 
-task<reply> handle::remove_all(const std::vector<std::string>& paths, time_point deadline) {
-  return ask(body::deletions, nullptr, deadline, [&](call* c) {
+task<reply> handle::remove_all(const std::vector<std::string>& paths, call_limits until) {
+  return ask(body::deletions, nullptr, until, [&](call* c) {
     std::vector<zoo_op_t> deletions(paths.size());
     for (std::size_t i = 0; i < paths.size(); ++i)
       zoo_delete_op_init(&deletions[i], paths[i].c_str(), -1);
@@ -258,8 +257,8 @@ void handle::forget(const std::string& path, std::shared_ptr<node_watch> w) {
   push(duplicate_);
 }
 
-task<reply> handle::sync(const std::string& path, time_point deadline) {
-  return ask(body::path, nullptr, deadline,
+task<reply> handle::sync(const std::string& path, call_limits until) {
+  return ask(body::path, nullptr, until,
              [&](call* c) { return zoo_async(zk_, path.c_str(), callbacks::on_text, c); });
 }
 

@@ -128,12 +128,12 @@ task<reply> read_node(std::shared_ptr<handle> zk, std::string path, time_point d
 
 // Starts at the deepest node, because creating an existing node under a read-only parent fails with
 // no_rights instead of node_exists.
-task<reply> create_containers(std::shared_ptr<handle> zk, std::string path, time_point deadline) {
+task<reply> create_containers(std::shared_ptr<handle> zk, std::string path, call_limits until) {
   const std::vector<std::string> levels = with_ancestors(path);
   std::size_t level = levels.size() - 1;
   while (level < levels.size()) {
     const std::string data(levels[level].size() <= zk->root().size() ? parent_tag : "");
-    reply created = co_await zk->create(levels[level], data, node_kind::container, deadline);
+    reply created = co_await zk->create(levels[level], data, node_kind::container, until);
     if (created.ok() || created.ended == status::node_exists) {
       ++level;
     } else if (created.ended == status::no_node && level > 0) {

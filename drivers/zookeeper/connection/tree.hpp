@@ -21,7 +21,7 @@ task<reply> read_node(std::shared_ptr<handle> zk, std::string path, time_point d
 // Creates a container and its missing ancestors. It needs no rights above the
 // deepest existing ancestor. Ok, or the failed reply with the path in `text`. Lock attempts use
 // this function, so unlike the others it gives up when the connection is lost.
-task<reply> create_containers(std::shared_ptr<handle> zk, std::string path, time_point deadline);
+task<reply> create_containers(std::shared_ptr<handle> zk, std::string path, call_limits until);
 
 // The same for set-up: it continues after a lost connection.
 task<reply> create_path(std::shared_ptr<handle> zk, std::string path, time_point deadline);

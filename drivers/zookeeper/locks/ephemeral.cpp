@@ -16,7 +16,7 @@ class ephemeral_session final : public node_session {
  private:
   task<outcome<grant>> take(std::shared_ptr<handle> zk, request r,
                             std::vector<node>& taken) override {
-    const limits until(r);
+    const call_limits until(r);
     node mine = nodes_.plan_shared(zk, path_of(r), "lock");
     while (true) {
       const auto created = co_await nodes_.create(mine, "", until);
@@ -26,9 +26,9 @@ class ephemeral_session final : public node_session {
       }
       if (!created.refused(refusal::busy)) co_return created.without_value<grant>();
       co_await wait_for_change(zk, mine.path, &handle::exists, until);
-      const bool connected = co_await zk->connected_by(until.wait_until);
+      const bool connected = co_await zk->connected_by(until.wait_until());
       if (zk->over() || !connected) co_return refusal::unavailable;
-      if (loop_.now() >= until.wait_until) co_return refusal::deadline;
+      if (loop_.now() >= until.wait_until()) co_return refusal::deadline;
     }
   }
 };

@@ -31,7 +31,7 @@ class multi_session final : public node_session {
   // The token is that of the last mutex, created while all others were held.
   task<outcome<grant>> take(std::shared_ptr<handle> zk, request r,
                             std::vector<node>& taken) override {
-    const limits until(r);
+    const call_limits until(r);
     outcome<grant> got = refusal::unavailable;
     for (const std::string& lock : locks_) {
       node mine = nodes_.plan(zk, fmt::format("{}/{}", path_of(r), lock));

@@ -48,7 +48,7 @@ task<outcome<nothing>> node_session::release_held(request r) {
 
   outcome<nothing> worst = nothing{};
   for (; !all.empty(); all.pop_back()) {
-    const auto released = co_await nodes_.release(std::move(all.back()), limits(r));
+    const auto released = co_await nodes_.release(std::move(all.back()), r);
     if (released.in_doubt() || worst.done()) worst = released;
   }
   co_return worst;
@@ -61,13 +61,13 @@ task<outcome<grant>> node_session::renew(request r) {
   co_return held->granted;
 }
 
-task<outcome<grant>> node_session::enter(const queue_kind& queue, node& mine, limits until,
+task<outcome<grant>> node_session::enter(const queue_kind& queue, node& mine, call_limits until,
                                          reading watch) {
   const auto created = co_await nodes_.create(mine, queue.lock_name, until);
   if (!created.done()) co_return created.without_value<grant>();
   std::vector<node> place_taken{mine};
   while (true) {
-    const reply all = co_await mine.zk->children(mine.parent, nullptr, until.answer_by);
+    const reply all = co_await mine.zk->children(mine.parent, nullptr, until);
     if (all.ended == status::rejected || all.ended == status::no_rights)
       co_return co_await nodes_.give_up(std::move(place_taken), refusal::unavailable, until);
     if (all.ended == status::no_node) co_return deleted_by_another(mine);
@@ -79,19 +79,19 @@ task<outcome<grant>> node_session::enter(const queue_kind& queue, node& mine, li
       const std::string before = mine.parent + '/' + *here.behind;
       co_await wait_for_change(mine.zk, before, watch, until);
     }
-    const bool connected = co_await mine.zk->connected_by(until.wait_until);
+    const bool connected = co_await mine.zk->connected_by(until.wait_until());
     if (mine.zk->over()) co_return refusal::unavailable;  // the node ends with the session
-    if (connected && loop_.now() < until.wait_until) continue;
+    if (connected && loop_.now() < until.wait_until()) continue;
     const refusal why = connected ? refusal::deadline : refusal::unavailable;
     co_return co_await nodes_.give_up(std::move(place_taken), why, until);
   }
 }
 
 task<void> node_session::wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
-                                         limits until) {
+                                         call_limits until) {
   const auto watch = std::make_shared<node_watch>(loop_);
-  const reply found = co_await (zk.get()->*read)(path, watch, until.answer_by);
-  if (found.ok()) co_await watch->fired.wait_until(until.wait_until);
+  const reply found = co_await (zk.get()->*read)(path, watch, until);
+  if (found.ok()) co_await watch->fired.wait_until(until.wait_until());
 }
 
 bool node_session::alive() const {

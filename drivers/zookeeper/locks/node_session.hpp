@@ -35,19 +35,19 @@ class node_session : public instance_session {
                                     std::vector<node>& taken) = 0;
 
   using reading = task<reply> (handle::*)(const std::string&, std::shared_ptr<node_watch>,
-                                          time_point);
+                                          call_limits);
 
   // Joins a queue of ephemeral sequential nodes with `mine`, a planned node, and waits for its
   // turn; meanwhile it watches one node, by `watch`. The common part of Curator's recipes,
   // LockInternals. Unless the result is done, `mine` has left the queue or will. Awaited at once by
   // the owner of `mine`.
-  task<outcome<grant>> enter(const queue_kind& queue, node& mine, limits until,
+  task<outcome<grant>> enter(const queue_kind& queue, node& mine, call_limits until,
                              reading watch = &handle::get);
 
   // Reads the node by handle::get or handle::exists and waits for its next change. Returns at once
   // if there is no node.
   task<void> wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
-                             limits until);
+                             call_limits until);
 
   // True: an owner that already holds is granted at once, and has to release as often (Curator's
   // map from threads to their LockData). False: it acquires one more.

@@ -10,8 +10,6 @@
 namespace lockmark::zookeeper {
 namespace {
 
-constexpr duration one_round_trip = std::chrono::milliseconds(700);
-
 // Interval and time limit of a background deletion.
 constexpr duration sweep_pause = std::chrono::milliseconds(100);
 constexpr duration sweep_patience = std::chrono::seconds(5);
@@ -27,9 +25,6 @@ bool is_gone(const reply& removed) {
 }
 
 }  // namespace
-
-limits::limits(const request& r)
-    : wait_until(r.deadline), answer_by(std::max(r.answer_by(), r.deadline + one_round_trip)) {}
 
 doubt doubt_of(const reply& r) {
   return r.ended == status::silent ? doubt::deadline : doubt::connection_lost;
@@ -53,8 +48,8 @@ node node_maker::plan_shared(std::shared_ptr<handle> zk, std::string parent,
   return {std::move(zk), std::move(parent), fresh_mark(), true, std::move(path)};
 }
 
-task<outcome<nothing>> node_maker::create(node& n, std::string_view lock_name, limits until) {
-  const reply created = co_await create_protected(n, lock_name, until.answer_by);
+task<outcome<nothing>> node_maker::create(node& n, std::string_view lock_name, call_limits until) {
+  const reply created = co_await create_protected(n, lock_name, until);
   if (created.ok()) {
     n.path = created.text;
     n.czxid = created.czxid;
@@ -68,7 +63,7 @@ task<outcome<nothing>> node_maker::create(node& n, std::string_view lock_name, l
   co_return refusal::unavailable;
 }
 
-task<reply> node_maker::create_protected(node& n, std::string_view lock_name, time_point deadline) {
+task<reply> node_maker::create_protected(node& n, std::string_view lock_name, call_limits until) {
   const std::string path =
       n.marked_data ? n.path : fmt::format("{}/{}{}{}", n.parent, n.mark, lock_name, n.sequence);
   const bool is_numbered = !n.marked_data && n.sequence.empty();
@@ -77,15 +72,15 @@ task<reply> node_maker::create_protected(node& n, std::string_view lock_name, ti
   const std::string data = n.marked_data ? n.mark : n.zk->local_address();
   // Only Curator's recipes mark the name of a node.
   const auto search = n.marked_data ? parent_search::by_create : parent_search::by_exists;
-  reply created = co_await parents_.create_child(n.zk, path, data, kind, deadline, search);
+  reply created = co_await parents_.create_child(n.zk, path, data, kind, until, search);
   if (created.ended != status::connection_lost) co_return created;
 
-  const bool connected = co_await n.zk->connected_by(deadline);
+  const bool connected = co_await n.zk->connected_by(until.reply_by(loop_.now()));
   if (!connected) {
     if (n.zk->over()) created.ended = status::session_over;
     co_return created;
   }
-  reply found = co_await find(n, deadline);
+  reply found = co_await find(n, until);
   if (found.ended == status::no_node) found.ended = status::rejected;
   const bool known = found.ok() || found.ended == status::rejected;
   co_return known ? found : created;
@@ -93,40 +88,40 @@ task<reply> node_maker::create_protected(node& n, std::string_view lock_name, ti
 
 // A node that does not exist after a sync never will: the server rejects the requests of a session
 // that moved to another server.
-task<reply> node_maker::find(node n, time_point deadline) {
-  reply found = co_await n.zk->sync(n.parent, deadline);
+task<reply> node_maker::find(node n, call_limits until) {
+  reply found = co_await n.zk->sync(n.parent, until);
   if (!found.ok()) co_return found;
   if (n.marked_data) {
-    found = co_await n.zk->get(n.path, nullptr, deadline);
+    found = co_await n.zk->get(n.path, nullptr, until);
     if (found.ok() && found.text != n.mark) found.ended = status::no_node;
     found.text = n.path;
     co_return found;
   }
-  const reply queue = co_await n.zk->children(n.parent, nullptr, deadline);
+  const reply queue = co_await n.zk->children(n.parent, nullptr, until);
   found.ended = queue.ok() ? status::no_node : queue.ended;
   for (const std::string& child : queue.names) {
     if (!child.starts_with(n.mark)) continue;
     const std::string path = fmt::format("{}/{}", n.parent, child);
-    found = co_await n.zk->exists(path, nullptr, deadline);
+    found = co_await n.zk->exists(path, nullptr, until);
     found.text = path;
     break;
   }
   co_return found;
 }
 
-task<void> node_maker::remove_into(node n, time_point deadline, bool* certain) {
+task<void> node_maker::remove_into(node n, call_limits until, bool* certain) {
   if (n.zk->connected()) {
-    const reply removed = co_await n.zk->remove(n.path, deadline);
+    const reply removed = co_await n.zk->remove(n.path, until);
     *certain = *certain && is_gone(removed);
   } else if (!n.zk->over()) {
     *certain = false;
   }
 }
 
-task<outcome<grant>> node_maker::give_up(std::vector<node> all, refusal why, limits until) {
+task<outcome<grant>> node_maker::give_up(std::vector<node> all, refusal why, call_limits until) {
   bool certain = true;
   scope removals{loop_};
-  for (const node& n : all) removals.spawn(remove_into(n, until.answer_by, &certain));
+  for (const node& n : all) removals.spawn(remove_into(n, until, &certain));
   co_await removals.join();
   if (certain) co_return why;
   bool connected = true;
@@ -137,14 +132,14 @@ task<outcome<grant>> node_maker::give_up(std::vector<node> all, refusal why, lim
   co_return connected ? doubt::deadline : doubt::connection_lost;
 }
 
-task<outcome<nothing>> node_maker::release(node n, limits until) {
-  const bool connected = co_await n.zk->connected_by(until.wait_until);
+task<outcome<nothing>> node_maker::release(node n, call_limits until) {
+  const bool connected = co_await n.zk->connected_by(until.wait_until());
   if (!connected) {
     if (n.zk->over()) co_return refusal::not_owner;
     remove_later(std::move(n));
     co_return doubt::connection_lost;
   }
-  const reply removed = co_await n.zk->remove(n.path, until.answer_by);
+  const reply removed = co_await n.zk->remove(n.path, until);
   if (removed.ok()) co_return nothing{};
   if (is_gone(removed)) co_return refusal::not_owner;
   remove_later(std::move(n));

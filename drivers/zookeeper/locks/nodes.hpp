@@ -31,15 +31,6 @@ struct node {
   std::string sequence{};
 };
 
-// When the steps of an attempt end. Waiting for a turn ends at the deadline; a reply still due then
-// gets somewhat longer, the "one round trip" of the contract, because without it the attempt would
-// end in doubt.
-struct limits {
-  explicit limits(const request& r);
-  time_point wait_until;
-  time_point answer_by;
-};
-
 doubt doubt_of(const reply& r);
 
 // The refusal for an attempt whose node has disappeared. Records the cause in its session.
@@ -61,24 +52,24 @@ class node_maker {
 
   // Creates "<parent>/<mark><lock_name><sequence>". Done; or refused, and it certainly does not
   // exist (busy: another node is in its place); or in doubt, and it will be removed.
-  task<outcome<nothing>> create(node& n, std::string_view lock_name, limits until);
+  task<outcome<nothing>> create(node& n, std::string_view lock_name, call_limits until);
 
   // Whether the node exists, however recently it was created: ok with its path, no_node, or
   // unknown.
-  static task<reply> find(node n, time_point deadline);
+  static task<reply> find(node n, call_limits until);
 
   // Removes all nodes of an attempt concurrently. Refused with `why` only if the server confirms
   // it; nodes in doubt will be removed later.
-  task<outcome<grant>> give_up(std::vector<node> all, refusal why, limits until);
+  task<outcome<grant>> give_up(std::vector<node> all, refusal why, call_limits until);
 
   // Removes a held node. Refused: it no longer existed. In doubt: it will be removed later.
-  task<outcome<nothing>> release(node n, limits until);
+  task<outcome<nothing>> release(node n, call_limits until);
 
  private:
-  task<reply> create_protected(node& n, std::string_view lock_name, time_point deadline);
+  task<reply> create_protected(node& n, std::string_view lock_name, call_limits until);
   void remove_later(node n);
   static task<void> sweep(node leftover, loop& l);
-  static task<void> remove_into(node n, time_point deadline, bool* certain);
+  static task<void> remove_into(node n, call_limits until, bool* certain);
 
   loop& loop_;
   scope& tasks_;

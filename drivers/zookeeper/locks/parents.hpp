@@ -31,11 +31,11 @@ class parents {
 
   // Creates a lock node. If its parent is missing, creates that first.
   task<reply> create_child(std::shared_ptr<handle> zk, std::string path, std::string data,
-                           node_kind kind, time_point deadline,
+                           node_kind kind, call_limits until,
                            parent_search search = parent_search::by_create);
 
  private:
-  task<void> remove(std::shared_ptr<handle> zk, std::string container, time_point deadline);
+  task<void> remove(std::shared_ptr<handle> zk, std::string container, call_limits until);
 
   scope* tasks_;
   std::string run_;

@@ -70,20 +70,18 @@ class persistent_session final : public instance_session {
   std::string path(const request& r) const { return path_of(r) + "/lock"; }
 
   task<reply> create(std::shared_ptr<handle> zk, request r, std::string mark) {
-    return parents_.create_child(std::move(zk), path(r), std::move(mark), node_kind::persistent,
-                                 limits(r).answer_by);
+    return parents_.create_child(std::move(zk), path(r), std::move(mark), node_kind::persistent, r);
   }
 
   // If the hold is not certain, reads the node first, so as not to delete another client's.
   task<reply> remove(std::shared_ptr<handle> zk, request r, hold held) {
     const std::string mine = path(r);
-    const time_point deadline = limits(r).answer_by;
     if (!held.certain) {
       const node doubtful{zk, path_of(r), held.mark, true, mine};
-      reply found = co_await node_maker::find(doubtful, deadline);
+      reply found = co_await node_maker::find(doubtful, r);
       if (!found.ok()) co_return found;
     }
-    co_return co_await zk->remove(mine, deadline);
+    co_return co_await zk->remove(mine, r);
   }
 
   node_maker nodes_;

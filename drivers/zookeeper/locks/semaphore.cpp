@@ -24,7 +24,7 @@ class semaphore_session final : public node_session {
  private:
   task<outcome<grant>> take(std::shared_ptr<handle> zk, request r,
                             std::vector<node>& taken) override {
-    const limits until(r);
+    const call_limits until(r);
     node turn = nodes_.plan(zk, path_of(r) + "/locks");
     const auto entered = co_await enter(mutex_queue, turn, until);
     if (!entered.done()) co_return entered;
@@ -46,10 +46,10 @@ class semaphore_session final : public node_session {
   }
 
   // Never in doubt: done, or the reason to give up. Awaited at once by the owner of `mine`.
-  task<outcome<nothing>> wait_for_lease(const node& mine, limits until) {
+  task<outcome<nothing>> wait_for_lease(const node& mine, call_limits until) {
     while (true) {
       const auto watch = std::make_shared<node_watch>(loop_);
-      const reply leases = co_await mine.zk->children(mine.parent, watch, until.answer_by);
+      const reply leases = co_await mine.zk->children(mine.parent, watch, until);
       if (leases.ended == status::no_node) co_return deleted_by_another(mine);
       if (leases.ended == status::rejected || leases.ended == status::no_rights)
         co_return refusal::unavailable;
@@ -60,11 +60,11 @@ class semaphore_session final : public node_session {
           mine.zk->forget(mine.parent, watch);
           co_return nothing{};
         }
-        co_await watch->fired.wait_until(until.wait_until);
+        co_await watch->fired.wait_until(until.wait_until());
       }
-      const bool connected = co_await mine.zk->connected_by(until.wait_until);
+      const bool connected = co_await mine.zk->connected_by(until.wait_until());
       if (mine.zk->over() || !connected) co_return refusal::unavailable;
-      if (loop_.now() < until.wait_until) continue;
+      if (loop_.now() < until.wait_until()) continue;
       mine.zk->forget(mine.parent, watch);
       co_return refusal::deadline;
     }

@@ -63,7 +63,7 @@ class queue_session final : public node_session {
   task<outcome<grant>> take(std::shared_ptr<handle> zk, request r,
                             std::vector<node>& taken) override {
     taken.push_back(nodes_.plan(zk, path_of(r)));
-    co_return co_await enter(queue, taken.back(), limits(r), watch_);
+    co_return co_await enter(queue, taken.back(), r, watch_);
   }
 
   const reading watch_;
@@ -80,18 +80,15 @@ class writer_session final : public node_session {
   task<outcome<grant>> take(std::shared_ptr<handle> zk, request r,
                             std::vector<node>& taken) override {
     taken.push_back(nodes_.plan(zk, path_of(r)));
-    const auto entered = co_await enter(writer_queue, taken.back(), limits(r));
+    const auto entered = co_await enter(writer_queue, taken.back(), r);
     if (!entered.done() || held_as_ == held_as::taken) co_return entered;
-    const auto changed = co_await downgrade(taken, limits(r));
+    const auto changed = co_await downgrade(taken, r);
     if (!changed.done()) co_return changed.without_value<grant>();
     co_return entered;
   }
 
   // `held` is the writer's node before, and the reader's after. Awaited at once by its owner.
-  task<outcome<nothing>> downgrade(std::vector<node>& held, limits until) {
-    if (loop_.now() >= until.wait_until) {
-      co_return co_await give_up_all(held, refusal::deadline, until);
-    }
+  task<outcome<nothing>> downgrade(std::vector<node>& held, call_limits until) {
     node reader = nodes_.plan(held[0].zk, held[0].parent);
     if (held_as_ == held_as::downgraded) reader.sequence = number_in(held[0].path);
     const auto created = co_await nodes_.create(reader, reader_queue.lock_name, until);
@@ -102,11 +99,8 @@ class writer_session final : public node_session {
     }
     held.push_back(std::move(reader));
     // Curator looks at the queue, and then goes by what it knows: the writer is its own.
-    const reply seen = co_await held[1].zk->children(held[1].parent, nullptr, until.answer_by);
+    const reply seen = co_await held[1].zk->children(held[1].parent, nullptr, until);
     if (!seen.ok()) co_return co_await give_up_all(held, refusal::unavailable, until);
-    if (loop_.now() >= until.wait_until) {
-      co_return co_await give_up_all(held, refusal::deadline, until);
-    }
     node writer = std::move(held[0]);
     held.erase(held.begin());
     const auto left = co_await nodes_.release(std::move(writer), until);
@@ -115,7 +109,7 @@ class writer_session final : public node_session {
     co_return co_await give_up_all(held, refusal::unavailable, until);
   }
 
-  task<outcome<nothing>> give_up_all(std::vector<node>& held, refusal why, limits until) {
+  task<outcome<nothing>> give_up_all(std::vector<node>& held, refusal why, call_limits until) {
     std::vector<node> all = std::move(held);
     held.clear();
     const auto given_up = co_await nodes_.give_up(std::move(all), why, until);
