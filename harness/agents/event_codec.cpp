@@ -12,11 +12,12 @@ using check::event_kind;
 constexpr std::uint32_t kinds = 15;  // the lowest four bits
 constexpr std::uint32_t lasted = 16, shared = 32, cut = 64, guarded = 128;
 constexpr unsigned step_shift = 8, operation_shift = 16;
+constexpr std::uint32_t early = 1U << 24U;
 
 std::uint32_t kind_of(const event& e) {
   return static_cast<std::uint32_t>(e.kind) | (e.lasted ? lasted : 0) | (e.shared ? shared : 0) |
          (e.cut ? cut : 0) | (e.guarded ? guarded : 0) | (std::uint32_t{e.step} << step_shift) |
-         (std::uint32_t{e.operation} << operation_shift);
+         (std::uint32_t{e.operation} << operation_shift) | (e.early ? early : 0);
 }
 
 // Few events have one. REQUIRES: the other columns are complete.
@@ -79,6 +80,7 @@ std::vector<event> read_events(const wire::Events& from,
     e.shared = (kind & shared) != 0;
     e.cut = (kind & cut) != 0;
     e.guarded = (kind & guarded) != 0;
+    e.early = (kind & early) != 0;
     e.step = static_cast<std::uint8_t>(kind >> step_shift);
     e.operation = static_cast<std::uint8_t>(kind >> operation_shift);
     if (has_pipes) e.pipe_ns = from.pipe_ns(i);

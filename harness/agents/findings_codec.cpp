@@ -24,6 +24,7 @@ void write_clients(const stats::client_outcomes::summary& from, wire::Findings& 
     out.set_supported(from.highest_p99->supported);
     out.set_value_ns(from.highest_p99->value.value_ns);
     out.set_censored(from.highest_p99->value.censored);
+    out.set_refused(from.highest_p99->value.refused);
   }
 }
 
@@ -41,7 +42,7 @@ stats::client_outcomes::summary read_clients(const wire::Findings& from) {
     clients.highest_p99 = {.client = in.client(),
                            .attempts = in.attempts(),
                            .supported = in.supported(),
-                           .value = {.value_ns = in.value_ns(), .censored = in.censored()}};
+                           .value = {in.value_ns(), in.censored(), in.refused()}};
   }
   return clients;
 }

@@ -45,12 +45,19 @@ struct event {
   bool shared : 1 = false;
   bool cut : 1 = false;      // of an end: the client's process died before it
   bool guarded : 1 = false;  // of a grant or a release: the holder accessed the guarded register
+  bool early : 1 = false;    // of `ended` or `settled`: refused before the timeout
   // 0 if the attempt has no steps. Otherwise the position of the key among the attempt's, from 1,
   // and `granted` and `ended` concern only that key. Of `settled`: the number of keys asked for.
   std::uint8_t step = 0;
   std::uint8_t operation = 0;
-  std::uint32_t pipe_ns = 0;  // of a grant or `settled`: taken out of its response
+  // Of a grant or `settled`: taken out of its response. Of `committed`: likewise, the time of the
+  // work and the commit, but in microseconds, because work can take more than 4 s.
+  std::uint32_t pipe_ns = 0;
 
+  // The time before this event that is not part of the attempt's latency.
+  std::int64_t excluded_ns() const {
+    return std::int64_t{pipe_ns} * (kind == event_kind::committed ? 1'000 : 1);
+  }
   bool begins_attempt() const { return kind == event_kind::began && step <= 1; }
   bool decides_attempt() const {
     if (step != 0) return kind == event_kind::settled;

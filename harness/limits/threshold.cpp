@@ -49,8 +49,7 @@ bool is_of_all(const report::figure& f) {
   return f.path == report::known_figure("p50").path;
 }
 
-// A censored value breaks every upper limit it can be compared with: the time-out that censored
-// it shows that no wait may be longer.
+// An attempt without a grant breaks every upper limit, however soon it ended.
 bool breaks(const threshold& t, const report::reading& r) {
   return r.value && (r.censored ? t.is_upper() : t.is_broken_by(*r.value));
 }
@@ -67,6 +66,11 @@ const char* censoring_note(const threshold& t, const report::reading& r) {
   return seems_met ? " (too many attempts were never granted)" : "";
 }
 
+std::string refusal_text(const threshold& t, const report::recorded_run& run) {
+  return fmt::format("{} was among refused attempts (grants: {}), {}", t.metric(),
+                     report::grants_text(report::row_of(run)), failure_clause(t));
+}
+
 // A percentile is at least as high as every lower one, and those need fewer samples.
 std::optional<std::string> broken_by_lower_percentile(const threshold& t, const report::figure& f,
                                                       const report::recorded_run& run) {
@@ -75,6 +79,7 @@ std::optional<std::string> broken_by_lower_percentile(const threshold& t, const 
     if (lower.path != f.path || lower.q <= 0 || lower.q >= f.q) continue;
     const report::reading r = report::read_figure(lower, run.content);
     if (!breaks(t, r)) continue;
+    if (r.refused) return refusal_text(t, run);
     return fmt::format("{} was at least its {} of {}{}, {}", t.metric(), lower.name,
                        report::cell_text(lower, r), censoring_note(t, r), failure_clause(t));
   }
@@ -160,6 +165,7 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
         t.option(), t.text, t.metric());
   }
   if (!breaks(t, r)) return std::nullopt;
+  if (r.refused) return refusal_text(t, run);
   const auto& error = report::look(run.content, {"verdict", "errors", "texts"});
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
@@ -180,8 +186,7 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
   }
   const report::figure& f = report::known_figure(t.figure);
   if (!is_of_all(f)) return false;
-  const stats::attempts all =
-      so_far.totals.all_attempts(run::series::response, so_far.known.job.shortest_wait());
+  const stats::attempts all = so_far.totals.all_attempts(run::series::response);
   const auto n = static_cast<double>(all.count());
   if (!stats::is_supported(f.q, all.count())) return false;
   const std::optional<double> planned = planned_attempts(so_far, n);

@@ -63,6 +63,7 @@ void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
 }
 
 void actor::begin_uncounted() {
+  stage_.note_uncounted(plan_.operation, intended_, current_time(), true);
   reset_attempt(current_time(), lateness::timer);
   if (std::exchange(counted_, false)) gauges::add(stage_.gauges.awaited, -1);
   ask();
@@ -71,7 +72,19 @@ void actor::begin_uncounted() {
 // As in retry(), a busy lock that could not be retried in time counts as a timeout.
 void actor::stop_retrying() {
   const bool retries = stage_.job.retry.kind != config::retry_policy::shape::none;
-  if (refusal_ == refusal::busy && retries && !hurry_) refusal_ = refusal::deadline;
+  if (retries && !hurry_) time_out();
+}
+
+void actor::time_out() {
+  timed_out_ = true;
+  if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
+}
+
+// Whether the lock refused the attempt, rather than let it wait until its timeout.
+bool actor::was_refused_early() const {
+  if (ending_ != ending::refused || refusal_ == refusal::unavailable || hurry_) return false;
+  if (!timed_out_ && refusal_ != refusal::deadline) return true;
+  return plan_.wait == duration::zero() || is_well_before_timeout(failed_at_ - sent_, plan_.wait);
 }
 
 void actor::reset_attempt(time_point intended, lateness why) {
@@ -81,7 +94,7 @@ void actor::reset_attempt(time_point intended, lateness why) {
   if (counted_) gauges::add(stage_.gauges.awaited, 1);
   in_attempt_ = true;
   in_no_call();
-  started_ = lost_a_key_ = false;
+  started_ = lost_a_key_ = timed_out_ = false;
   pipe_ = {};
   ending_ = ending::open;
   failures_ = 0;
@@ -158,10 +171,6 @@ void actor::note(check::event_kind kind, time_point at, std::uint64_t token) {
   stage_.log.note(logged_, event_of(kind, at, token));
 }
 
-void actor::note(check::event_kind kind, time_point at, check::answer how) {
-  note(kind, at, static_cast<std::uint64_t>(how));
-}
-
 // For a call that does not wait for other clients: it only needs an answer.
 request actor::prompt_request(std::uint32_t key, time_point now) {
   return due_by({key, within_, stage_.job.lease, now + stage_.job.command_timeout, {}}).follow_up();
@@ -219,6 +228,7 @@ bool actor::answered(const outcome<grant>& answer) {
   if (!answer.done()) return missed(answer);
   granted_ = current_time();
   pipe_ += answer.value().pipe;
+  if (step_ == plan_.keys.size()) count_overrun(granted_ - pipe_);
   const bool is_ready = step_ == plan_.keys.size() && !plan_.works;
   if (is_ready) got_it(granted_, pipe_);
   if (is_ready && answer.value().pipe_unknown) record(series::pipe, duration::zero());
@@ -246,7 +256,7 @@ void actor::got_it(time_point at, duration pipe) {
   reached(at);
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
   gauges::add(stage_.gauges.granted, 1);
-  if (!counted_) return;
+  if (!counted_) return stage_.note_uncounted(plan_.operation, intended_, at - pipe, true);
   stage_.count_ending(counter::granted, plan_.operation);
   record(series::response, at - intended_ - pipe);
   record(series::service, at - sent_ - pipe);
@@ -305,7 +315,7 @@ task<bool> actor::retry() {
   if (!pause) co_return false;
   const time_point next = current_time() + *pause;
   if (next >= sent_ + plan_.wait) {
-    if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
+    time_out();
     co_return false;
   }
   if (*pause > 0ns) {
@@ -315,7 +325,7 @@ task<bool> actor::retry() {
   }
   // A late timer must not turn a timeout into a request that is too late to send.
   if (current_time() < sent_ + plan_.wait) co_return true;
-  if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
+  time_out();
   co_return false;
 }
 
@@ -334,12 +344,19 @@ request actor::committing() {
   return prompt_request(plan_.key, release_sent_);
 }
 
+// The latency ends where the successful work began, as that of any other lock does. The work is the
+// hold, and the commit is the release.
 bool actor::committed(const outcome<nothing>& answer) {
   const time_point now = current_time();
   if (answer.done()) {
     record(series::release, now - release_sent_);
-    got_it(now);
-    note(check::event_kind::committed, now, version_);
+    const auto since_read = std::chrono::floor<std::chrono::microseconds>(now - granted_);
+    count_overrun(granted_);
+    got_it(now - since_read);
+    reached(now);
+    check::event e = event_of(check::event_kind::committed, now, version_);
+    e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(since_read.count(), UINT32_MAX));
+    stage_.log.note(logged_, e);
     waiting_ = false;
     finish(now);
     return true;
@@ -363,11 +380,12 @@ void actor::finish(time_point at) {
   if (ending_ == ending::granted) return;
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
   if (waiting_) end_wait(at);
+  if (!started_) failed_at_ = at;
   const counter how = ending_ == ending::refused
                           ? counter_of(refused_early_ ? refusal::busy : refusal_)
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;
-  if (counted_) stage_.count_ending(how, plan_.operation);
+  count_failure(how);
   if (started_ && (how == counter::unavailable || how == counter::doubt_deadline)) {
     count_failed_time(sent_);
   }

@@ -44,6 +44,12 @@ struct stage {
     recorder.count(how);
     if (mix.is_mixed()) ++recorder.current().of_operation(operation).counts[how];
   }
+  // The same for one that ended without a grant, `response` after it was due.
+  void count_failure(counter how, std::uint8_t operation, duration response, bool early) const;
+  // A wait whose attempt does not count may still be the longest one of the window.
+  void note_uncounted(std::uint8_t operation, time_point due, time_point until, bool granted) const;
+  // The run ends while this arrival is still in the backlog.
+  void leave_in_backlog(std::uint8_t operation, time_point due, time_point now) const;
 };
 
 // The cause of an attempt's lateness: the harness's timer, or no free client.
@@ -132,7 +138,6 @@ class actor final : public client {
   check::event event_of(check::event_kind kind, time_point at, std::uint64_t token) const;
   check::event event_of(check::event_kind kind, time_point at, const held_key& of) const;
   void note(check::event_kind kind, time_point at, std::uint64_t token = 0);
-  void note(check::event_kind kind, time_point at, check::answer how);
   void take_key(const grant& g);
   void settle(time_point at, check::answer how);
   void end_wait(time_point at);
@@ -144,6 +149,10 @@ class actor final : public client {
   bool must_stop(time_point now) const;
   task<void> renew(held_key& of, time_point due);
   void got_it(time_point at, duration pipe = {});
+  void count_overrun(time_point at);
+  bool was_refused_early() const;
+  void count_failure(counter how);
+  void time_out();
   void missed(refusal r);
   void missed(doubt d);
   // Of a call that was not done. False.
@@ -200,6 +209,7 @@ class actor final : public client {
   std::vector<held_key> held_;  // in the order of taking them, until each release has ended
   bool hurry_ = false;
   bool refused_early_ = false;  // the last try reported a timeout long before it was due
+  bool timed_out_ = false;      // there was no time for another try
   ending ending_ = ending::open;
   refusal refusal_ = refusal::busy;
   doubt doubt_ = doubt::deadline;
@@ -208,6 +218,7 @@ class actor final : public client {
   duration pipe_{};                  // of all grants
   std::uint64_t driver_errors_ = 0;  // of the worker, when the current call began
   time_point intended_, sent_, asked_, granted_, release_sent_, finished_, in_pool_since_;
+  time_point failed_at_;  // when the wait ended without a grant, before any key was released
   time_point due_ = time_point::max();
 };
 

@@ -36,6 +36,7 @@ void actor::take_key(const grant& g) {
 void actor::settle(time_point at, check::answer how) {
   check::event e = event_of(check::event_kind::settled, at, static_cast<std::uint64_t>(how));
   e.pipe_ns = clamped_ns(pipe_);
+  e.early = was_refused_early();
   stage_.log.note(logged_, e);
 }
 
@@ -44,7 +45,12 @@ void actor::end_wait(time_point at) {
   const check::answer how =
       ending_ == ending::refused ? check::answer::refused : check::answer::in_doubt;
   working_ = false;
-  if (std::exchange(waiting_, false)) note(check::event_kind::ended, at, how);
+  failed_at_ = at;
+  if (std::exchange(waiting_, false)) {
+    check::event e = event_of(check::event_kind::ended, at, static_cast<std::uint64_t>(how));
+    e.early = was_refused_early();
+    stage_.log.note(logged_, e);
+  }
   if (step_ > 0) settle(at, how);
 }
 

@@ -144,8 +144,12 @@ void cycle_replay::resume_after_late_grant(client_state& c) {
 void cycle_replay::skip(std::uint64_t id) {
   const planned_cycle cycle = waiting_.extract(id).mapped().cycle;
   ++taken_;
-  if (!stage_.job.arrives_by_rate() || !stage_.window.contains(to_ns(cycle.due))) return;
-  stage_.count_ending(skipped_as_, cycle.operation);
+  if (!stage_.job.arrives_by_rate()) return;
+  if (skipped_as_ == counter::in_flight_at_end) {
+    stage_.leave_in_backlog(cycle.operation, cycle.due, now_);
+  } else if (stage_.window.contains(to_ns(cycle.due))) {
+    stage_.count_ending(skipped_as_, cycle.operation);
+  }
 }
 
 void cycle_replay::leave(client_state& c, step next) {

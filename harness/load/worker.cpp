@@ -149,8 +149,7 @@ void worker::hurry() {
 
 void worker::hurry_clients() {
   for (const due& waits : backlog_) {
-    if (!setup_.window.contains(to_ns(waits.intended))) continue;
-    stage_.count_ending(counter::in_flight_at_end, mix_.operation_of(waits.what.number));
+    stage_.leave_in_backlog(mix_.operation_of(waits.what.number), waits.intended, loop_.now());
   }
   backlog_.clear();
   for (const auto& s : slots_) s->who.hurry();

@@ -77,19 +77,24 @@ void attempt_log::count_outcome(client& c, const check::event& e, bool granted) 
   c.totals.number = e.client;
   totals_.grants += granted ? 1 : 0;
   const bool in_window = window_.contains(e.at_ns);
-  if (in_window || window_.contains(c.began_ns)) {
-    totals_.longest_wait_ns = std::max(totals_.longest_wait_ns, e.at_ns - c.began_ns);
+  const std::int64_t until_ns = e.at_ns - e.excluded_ns();
+  const std::int64_t overlap_ns = window_.overlap_ns(c.began_ns, until_ns);
+  c.totals.waited_ns += overlap_ns;
+  if (overlap_ns > 0 || window_.contains(c.due_ns)) {
+    totals_.longest_wait_ns = std::max(totals_.longest_wait_ns, until_ns - c.began_ns);
   }
   if (in_window && granted) {
     ++c.totals.grants;
     add_grant(totals_.grant_spans, e.at_ns);
   }
   if (!window_.contains(c.due_ns)) return;
-  const std::int64_t took_ns = e.at_ns - c.due_ns - e.pipe_ns;
-  if (shape_.has_stages || window_.is_paced()) add_to_group(c, took_ns, granted);
+  const std::int64_t took_ns = until_ns - c.due_ns;
+  if (shape_.has_stages || window_.is_paced()) add_to_group(c, took_ns, granted, e.early);
   if (!granted) {
     ++c.totals.failed;
     c.totals.failed_wait_ns += took_ns;
+    c.totals.refused += e.early ? 1 : 0;
+    c.totals.refused_wait_ns += e.early ? took_ns : 0;
   } else if (shape_.clients > stats::client_outcomes::most_with_quantiles) {
     ++c.granted;
   } else {
@@ -104,18 +109,19 @@ void attempt_log::count_in_flight(const client& c, std::int64_t until_ns) {
   if (to > from) totals_.in_flight_ns += to - from;
 }
 
-void attempt_log::add_to_group(const client& c, std::int64_t took_ns, bool granted) {
+void attempt_log::add_to_group(const client& c, std::int64_t took_ns, bool granted, bool refused) {
   const std::int64_t period =
       (c.due_ns - window_.start_ns.load(std::memory_order_relaxed)) / group_length_ns;
   const auto took = static_cast<std::uint64_t>(std::max<std::int64_t>(took_ns, 0));
   const auto shift = static_cast<unsigned>(std::bit_width(took >> group_bits));
   const std::uint64_t bucket = (std::uint64_t{shift} << group_bits) | (took >> shift);
-  const std::uint64_t id =
-      (static_cast<std::uint64_t>(period) << 16U) | (bucket << 1U) | (granted ? 1U : 0U);
+  const std::uint64_t id = (static_cast<std::uint64_t>(period) << 17U) | (bucket << 2U) |
+                           (refused ? 2U : 0U) | (granted ? 1U : 0U);
   const finished_attempt first{.due_ns = (period * group_length_ns) + (group_length_ns / 2),
                                .took_ns = took_ns,
                                .granted = granted,
-                               .count = 0};
+                               .count = 0,
+                               .refused = refused};
   ++groups_.try_emplace(id, first).first->second.count;
 }
 

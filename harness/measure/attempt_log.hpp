@@ -97,7 +97,7 @@ class attempt_log {
   void count(client& c, const check::event& e);
   void count_outcome(client& c, const check::event& e, bool granted);
   void count_in_flight(const client& c, std::int64_t until_ns);
-  void add_to_group(const client& c, std::int64_t took_ns, bool granted);
+  void add_to_group(const client& c, std::int64_t took_ns, bool granted, bool refused);
 
   check::journal& journal_;
   const window& window_;

@@ -226,7 +226,9 @@ void history_checker::add(const unchecked_attempts& totals) {
   for (const unchecked_attempts::client& c : totals.clients) {
     found_.grants += c.grants;
     found_.grants_by_client.at(c.number) += c.grants;
-    outcomes_.not_granted(c.number, c.failed_wait_ns, c.failed);
+    outcomes_.not_granted(c.number, c.failed_wait_ns - c.refused_wait_ns, c.failed - c.refused);
+    outcomes_.not_granted(c.number, c.refused_wait_ns, c.refused, true);
+    outcomes_.waited(c.number, c.waited_ns);
     for (const auto& [value_ns, times] : c.responses) outcomes_.granted(c.number, value_ns, times);
   }
   for (const grant_span& span : totals.grant_spans) gaps_.add(span);
@@ -265,28 +267,34 @@ double history_checker::weight_of(const event& e) const {
 // As the totals count it. What was in flight when its process died is nobody's failure.
 void history_checker::count_outcome(const event& e) {
   attempt& a = attempts_[e.client];
-  if (counts(e.client)) found_.fairness.add_unfinished(e.at_ns - a.began_ns);
+  if (a.open) count_wait(e.client, e.at_ns - e.excluded_ns());
   const bool counted = a.open && !e.cut && window_.contains(a.due_ns);
   a.open = false;
   if (!counted) return;
-  const std::int64_t took_ns = e.at_ns - a.due_ns - e.pipe_ns;
-  report(a, took_ns, e.grants_attempt());
+  const std::int64_t took_ns = e.at_ns - a.due_ns - e.excluded_ns();
+  report(a, took_ns, e.grants_attempt(), e.early);
   if (e.grants_attempt()) {
     outcomes_.granted(e.client, took_ns);
   } else {
-    outcomes_.not_granted(e.client, took_ns);
+    outcomes_.not_granted(e.client, took_ns, 1, e.early);
   }
 }
 
-void history_checker::report(const attempt& a, std::int64_t took_ns, bool granted) const {
+void history_checker::report(const attempt& a, std::int64_t took_ns, bool granted,
+                             bool refused) const {
   if (!shape_.on_attempt) return;
   shape_.on_attempt(
-      {a.due_ns - window_.start_ns.load(std::memory_order_relaxed), took_ns, granted});
+      {a.due_ns - window_.start_ns.load(std::memory_order_relaxed), took_ns, granted, 1, refused});
 }
 
-// Whether the client's attempt began in the window: then its wait counts, wherever it ends.
-bool history_checker::counts(std::uint32_t client) const {
-  return in_window_ || window_.contains(attempts_[client].began_ns);
+// A wait that overlaps the window counts with its whole length, wherever it begins and ends.
+void history_checker::count_wait(std::uint32_t client, std::int64_t until_ns) {
+  const attempt& a = attempts_[client];
+  const std::int64_t overlap_ns = window_.overlap_ns(a.began_ns, until_ns);
+  outcomes_.waited(client, overlap_ns);
+  if (overlap_ns > 0 || window_.contains(a.due_ns)) {
+    found_.fairness.add_unfinished(until_ns - a.began_ns);
+  }
 }
 
 void history_checker::granted(const event& e) {
@@ -339,7 +347,9 @@ void history_checker::check_grant(const event& e) {
   if (!in_window_) return;
   auto& fair = fairness_[e.key];
   if (!fair) fair.emplace(static_cast<std::int64_t>(shape_.competitors));
-  fair->grant(found_.fairness, e.client, attempts_[e.client].began_ns, e.at_ns);
+  // count_wait() has the length of the wait, which one key's grant does not show.
+  const std::int64_t began_ns = attempts_[e.client].began_ns;
+  fair->grant(found_.fairness, e.client, began_ns, began_ns);
 }
 
 void history_checker::integrate_until(std::int64_t at_ns) {
@@ -365,6 +375,7 @@ void history_checker::end_open_attempts(std::int64_t end_ns) {
   }
   for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
     const attempt& a = attempts_[client];
+    if (a.open) count_wait(client, end_ns);
     if (!a.open || !window_.contains(a.due_ns)) continue;
     outcomes_.not_granted(client, end_ns - a.due_ns);
     report(a, end_ns - a.due_ns, false);
@@ -387,7 +398,7 @@ void history_checker::finish(std::int64_t end_ns) {
   }
   end_open_attempts(end_ns);
   const std::int64_t length_ns = window_.end_ns.load() - window_.start_ns.load();
-  found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client, shape_.wait_ns});
+  found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client});
   if (window_.end_ns.load() != window::never && length_ns > 0) {
     found_.clients_in_flight =
         static_cast<double>(in_flight_area_ns_) / static_cast<double>(length_ns);

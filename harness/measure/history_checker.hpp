@@ -91,7 +91,6 @@ class history_checker {
     features lock_has;
     std::uint32_t holders = 1;                    // of a key at once; 0: any number
     const check::clock_errors* clocks = nullptr;  // of the clients; null: they share one
-    std::int64_t wait_ns = 0;                     // an attempt not granted by then has failed
     bool mixes_readers = false;                   // with writers, of whom one holds a key
     bool keeps_grants = false;                    // for jobs with faults, to find the next grant
 
@@ -142,13 +141,13 @@ class history_checker {
   void count(const check::event& e, bool checked);
   double weight_of(const check::event& e) const;
   void count_outcome(const check::event& e);
-  void report(const attempt& a, std::int64_t took_ns, bool granted) const;
+  void report(const attempt& a, std::int64_t took_ns, bool granted, bool refused = false) const;
   void count_grant(const check::event& e, bool checked);
   double key_time_share() const;
   void forget_idle_keys();
   void cross_edges(std::int64_t at_ns);
   void end_of_window(std::int64_t at_ns);
-  bool counts(std::uint32_t client) const;
+  void count_wait(std::uint32_t client, std::int64_t until_ns);
   void change_in_flight(std::int64_t at_ns, int by);
   void integrate_until(std::int64_t at_ns);
 

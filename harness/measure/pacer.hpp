@@ -14,6 +14,7 @@ struct finished_attempt {
   std::int64_t took_ns = 0;  // until it was granted or failed
   bool granted = false;
   std::int64_t count = 1;  // attempts on unchecked keys are reported in groups of similar ones
+  bool refused = false;    // before its timeout
 
   bool operator==(const finished_attempt&) const = default;
 };

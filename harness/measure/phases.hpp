@@ -11,7 +11,8 @@
 namespace lockmark::run {
 
 // The measured window, set by the run controller. An attempt counts when its intended start lies in
-// the window; it is then followed to its end, even beyond it.
+// the window; it is then followed to its end, even beyond it. Any other wait that overlaps the
+// window counts only toward the longest wait and starvation.
 struct window {
   static constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
   std::atomic<std::int64_t> start_ns{never};

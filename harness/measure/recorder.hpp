@@ -54,6 +54,29 @@ inline constexpr duration least_freeze = std::chrono::milliseconds{100};
 struct operation_totals {
   stats::histogram response;
   tally counts;  // only how attempts ended, and `dropped`
+  stats::failed_times failed{};
+  stats::quantile_ns longest_uncounted{};  // as in `interval`
+};
+
+// The response or service times of the counted attempts that ended without a grant.
+struct failed_series {
+  stats::failed_times times;
+  std::int64_t in_doubt_ns = 0;  // the part of their sum that is from attempts without a reply
+
+  void record(std::int64_t took_ns, counter how, bool refused_early) {
+    times.record(took_ns, refused_early);
+    const bool in_doubt = how == counter::doubt_deadline || how == counter::doubt_lost ||
+                          how == counter::in_flight_at_end;
+    if (in_doubt) in_doubt_ns += took_ns;
+  }
+  void merge(const failed_series& other) {
+    times.merge(other.times);
+    in_doubt_ns += other.in_doubt_ns;
+  }
+  void reset() {
+    times.reset();
+    in_doubt_ns = 0;
+  }
 };
 
 struct interval {
@@ -70,6 +93,13 @@ struct interval {
   std::uint64_t work_pool_wait_ns = 0;       // of holders, for their second connection
   unchecked_attempts unchecked;              // for the checker; merge() leaves it out
 
+  failed_series failed_response;
+  failed_series failed_service;
+  // The longest response time of an attempt that does not count, but waited during the window.
+  stats::quantile_ns longest_uncounted;
+  stats::histogram overruns{2};   // from the wait timeout to each grant that came after it
+  std::uint64_t late_grants = 0;  // those of them whose timeout was not 0
+
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {
     return durations[static_cast<std::size_t>(s)];
@@ -84,7 +114,15 @@ struct interval {
     for (std::size_t n = 0; n < other.operations.size(); ++n) {
       of_operation(n).response.merge(other.operations[n].response);
       operations[n].counts += other.operations[n].counts;
+      operations[n].failed.merge(other.operations[n].failed);
+      operations[n].longest_uncounted =
+          longest_of(operations[n].longest_uncounted, other.operations[n].longest_uncounted);
     }
+    failed_response.merge(other.failed_response);
+    failed_service.merge(other.failed_service);
+    longest_uncounted = longest_of(longest_uncounted, other.longest_uncounted);
+    overruns.merge(other.overruns);
+    late_grants += other.late_grants;
     deadlock_victims += other.deadlock_victims;
     work_pool_wait_ns += other.work_pool_wait_ns;
     for (std::size_t i = 0; i < durations.size(); ++i) durations[i].merge(other.durations[i]);
@@ -94,18 +132,29 @@ struct interval {
     errors.merge(other.errors);
     freezes.insert(freezes.end(), other.freezes.begin(), other.freezes.end());
   }
-  // Of all attempts that ended in it. `s`: response or service. A dropped attempt never gets the
-  // lock, so it counts as a response that timed out.
-  stats::attempts all_attempts(series s, std::chrono::nanoseconds wait) const {
+  // `s`: response or service.
+  const failed_series& failed(series s) const {
+    return s == series::response ? failed_response : failed_service;
+  }
+  // Of all attempts that ended in it. A dropped attempt counts as a response without a grant.
+  stats::attempts all_attempts(series s) const {
     const std::uint64_t dropped = s == series::response ? counts[counter::dropped] : 0;
-    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted() + dropped), wait.count()};
+    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted() + dropped),
+            &failed(s).times};
   }
   void reset() {
     for (stats::histogram& h : durations) h.reset();
     for (operation_totals& each : operations) {
       each.response.reset();
       each.counts = tally{};
+      each.failed.reset();
+      each.longest_uncounted = {};
     }
+    failed_response.reset();
+    failed_service.reset();
+    longest_uncounted = {};
+    overruns.reset();
+    late_grants = 0;
     deadlock_victims = work_pool_wait_ns = 0;
     counts = tally{};
     scheduled = 0;

@@ -59,6 +59,10 @@ void stage_meter::see(const finished_attempt& attempt) {
     }
   } else {
     own->failed += attempt.count;
+    // An attempt that never left the backlog has no time.
+    if (attempt.took_ns > 0 || attempt.refused) {
+      own->failures.record(attempt.took_ns, attempt.refused, attempt.count);
+    }
   }
   if (bins_.empty()) return;
   bin& b = bins_[std::min(static_cast<std::size_t>(due / bin_length_), bins_.size() - 1)];
@@ -109,7 +113,7 @@ std::vector<stage_result> stage_meter::results(duration end) const {
     const stage& s = stages_[i];
     const stats::attempts responses{.granted = s.responses,
                                     .censored = s.failed + static_cast<std::int64_t>(s.dropped),
-                                    .limit_ns = wait_.count()};
+                                    .failed = &s.failures};
     stage_result& r = all.emplace_back();
     r.offered = s.offered;
     if (const duration ran = end - s.offered.start; ran < s.offered.length) {
@@ -126,6 +130,7 @@ std::vector<stage_result> stage_meter::results(duration end) const {
     if (r.offered.length < s.offered.length) r.tps = std::numeric_limits<double>::quiet_NaN();
     if (stats::is_supported(0.5, r.attempts)) r.p50 = responses.at_quantile(0.5);
     if (stats::is_supported(0.99, r.attempts)) r.p99 = responses.at_quantile(0.99);
+    if (stats::is_supported(0.5, r.granted)) r.granted_p50_ns = s.responses.value_at_quantile(0.5);
     const stage* const before = before_spike(i);
     r.follows_spike = before != nullptr;
     if (before != nullptr) r.recovery = recovery_of(r.offered, *before);

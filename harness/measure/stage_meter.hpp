@@ -20,6 +20,7 @@ struct stage_result {
   // Response times. A percentile is missing if there are too few attempts.
   std::optional<stats::quantile_ns> p50;
   std::optional<stats::quantile_ns> p99;
+  std::optional<std::int64_t> granted_p50_ns;
 
   // The stage has a constant rate, at most two thirds of the preceding peak, and there was a
   // comparable stage before that peak.
@@ -30,7 +31,7 @@ struct stage_result {
 
 class stage_meter {
  public:
-  // An attempt that was not granted counts as slower than `wait`.
+  // For the recovery time, an attempt that was not granted weighs as much as one that took `wait`.
   stage_meter(const std::vector<config::load_stage>& stages, duration wait);
 
   // For a paced run: the rate changes now. A rate of 0 ends the current stage.
@@ -47,6 +48,7 @@ class stage_meter {
     config::load_stage offered;
     stats::histogram responses{2};
     std::int64_t failed = 0;
+    stats::failed_times failures{.digits = 2};
     std::int64_t grants_during = 0;
     std::uint64_t dropped = 0;
   };

@@ -23,6 +23,10 @@ struct unchecked_attempts {
     std::int64_t failed = 0;
     std::int64_t failed_wait_ns = 0;
     std::vector<bucket> responses{};  // one bucket if there are too many clients for percentiles
+    // Of the failed ones, those that were refused before their timeout.
+    std::int64_t refused = 0;
+    std::int64_t refused_wait_ns = 0;
+    std::int64_t waited_ns = 0;  // within the window, in any attempt
     bool operator==(const client&) const = default;
   };
 

@@ -50,12 +50,13 @@ void add_acquires(family_builder& p, const moment& m) {
   const std::uint64_t in_doubt = counts[counter::doubt_deadline] + counts[counter::doubt_lost] +
                                  counts[counter::in_flight_at_end];
   const std::uint64_t refused = counts.not_granted() - in_doubt;
-  const std::int64_t wait_ns = m.known.job.shortest_wait().count();
   for (const auto& [phase, s] :
        {std::pair("response", series::response), std::pair("service", series::service)}) {
     p.add({{"phase", phase}, {"outcome", "granted"}}, m.totals[s]);
-    p.add_late({{"phase", phase}, {"outcome", "refused"}}, refused, wait_ns);
-    p.add_late({{"phase", phase}, {"outcome", "in_doubt"}}, in_doubt, wait_ns);
+    const auto failed_ns = static_cast<double>(m.totals.failed(s).times.both().sum_ns());
+    const auto in_doubt_ns = static_cast<double>(m.totals.failed(s).in_doubt_ns);
+    p.add_late({{"phase", phase}, {"outcome", "refused"}}, refused, failed_ns - in_doubt_ns);
+    p.add_late({{"phase", phase}, {"outcome", "in_doubt"}}, in_doubt, in_doubt_ns);
   }
 }
 
@@ -101,6 +102,8 @@ void add_attempts(family_builder& p, const moment& m) {
   p.counter("lockmark_grants_total",
             "Grants in the measurement window. For optimistic locks, this counts commits.");
   p.add({}, m.found.grants);
+  p.counter("lockmark_late_grants_total", "Grants that came after a wait timeout other than 0.");
+  p.add({}, m.totals.late_grants);
   p.counter("lockmark_release_failures_total", "Releases that were not confirmed.");
   p.add({{"reason", "not_owner"}}, counts[counter::release_not_owner]);
   p.add({{"reason", "doubt"}}, counts[counter::release_doubt]);
@@ -215,7 +218,7 @@ void add_figures(family_builder& p, const moment& m) {
   for (const report::figure& f : report::figures()) {
     const auto read = m.written == nullptr ? report::reading{} : report::read_figure(f, *m.written);
     const double value = read.value ? in_base_units(f, *read.value) : std::nan("");
-    p.add({{"figure", std::string(f.name)}}, value);
+    p.add({{"figure", std::string(f.name)}}, read.refused ? HUGE_VAL : value);
   }
 }
 

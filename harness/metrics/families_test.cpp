@@ -68,6 +68,19 @@ TEST(metrics, of_a_result_agree_with_it) {
   EXPECT_NEAR(page.value("lockmark_run_figure", {{"figure", "p50"}}), 0.01003, 2e-5);
 }
 
+TEST(metrics, add_each_failure_with_its_own_time) {
+  run::sample_run sample;
+  run::failed_series& failed = sample.r.totals.failed_response;
+  failed.reset();
+  failed.record(250'000'000, run::counter::refused_busy, true);
+  failed.record(5'000'000'000, run::counter::refused_deadline, false);
+  failed.record(3'000'000'000, run::counter::doubt_deadline, false);
+  const auto page = page_of(of_result(sample.r));
+  const char* const sum = "lockmark_acquire_duration_seconds_sum";
+  EXPECT_EQ(page.value(sum, {{"phase", "response"}, {"outcome", "refused"}}), 5.25);
+  EXPECT_EQ(page.value(sum, {{"phase", "response"}, {"outcome", "in_doubt"}}), 3);
+}
+
 TEST(metrics, show_a_stuck_lock_and_the_most_common_error) {
   run::sample_run sample;
   EXPECT_EQ(page_of(of_result(sample.r)).value("lockmark_run_progress", {{"state", "stuck"}}), 0);

@@ -66,10 +66,10 @@ void family_builder::add(const label_list& own, const stats::histogram& h) {
   add_series(own).histogram = cumulative(h);
 }
 
-void family_builder::add_late(const label_list& own, std::uint64_t count, std::int64_t least_ns) {
+void family_builder::add_late(const label_list& own, std::uint64_t count, double sum_ns) {
   ClientMetric::Histogram& h = add_series(own).histogram;
   h.sample_count = count;
-  h.sample_sum = static_cast<double>(count) * static_cast<double>(least_ns) / 1e9;
+  h.sample_sum = sum_ns / 1e9;
 }
 
 families family_builder::take() {

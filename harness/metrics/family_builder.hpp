@@ -41,8 +41,8 @@ class family_builder {
     m.counter.value = m.gauge.value = static_cast<double>(value);
   }
   void add(const label_list& own, const stats::histogram& h);
-  // Adds a histogram whose samples are all in the +Inf bucket and took at least `least_ns` each.
-  void add_late(const label_list& own, std::uint64_t count, std::int64_t least_ns);
+  // Adds a histogram whose samples are all in the +Inf bucket and took `sum_ns` together.
+  void add_late(const label_list& own, std::uint64_t count, double sum_ns);
 
   // Leaves out the families that have no series.
   families take();

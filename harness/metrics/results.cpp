@@ -31,7 +31,7 @@ int validity_code(const report::row& r) {
 
 double exported_value(const report::figure& f, const report::reading& read) {
   if (!read.value) return std::nan("");
-  // The value of such a percentile is only the timeout, which the attempt exceeded.
+  // An attempt without a grant is slower than any limit.
   if (read.censored && f.in == report::unit::time) return std::numeric_limits<double>::infinity();
   return in_base_units(f, *read.value);
 }

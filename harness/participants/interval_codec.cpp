@@ -109,6 +109,15 @@ void pass(interval_decoder& in, histogram& h) {
   h.set_exact(e);
 }
 
+void pass(interval_encoder& out, const std::optional<histogram>& h) {
+  out.pass(h.has_value());
+  if (h) pass(out, *h);
+}
+
+void pass(interval_decoder& in, std::optional<histogram>& h) {
+  if (in.number() != 0) pass(in, h ? *h : h.emplace());
+}
+
 // At most a few: each took a fifth of an interval or longer.
 void pass(interval_encoder& out, const std::vector<freeze>& freezes) {
   out.number(freezes.size());
@@ -188,7 +197,7 @@ void pass_steps_and_operations(Bytes& bytes, Interval& i) {
     if (operations > config::max_operations) {
       throw std::runtime_error("a participant's measurement record has too many operations");
     }
-    if (operations > 0) i.of_operation(operations - 1);
+    i.operations.resize(operations);
   }
   for (std::size_t n = 0; n < operations; ++n) {
     pass(bytes, i.operations[n].response);
@@ -196,6 +205,28 @@ void pass_steps_and_operations(Bytes& bytes, Interval& i) {
       bytes.pass(i.operations[n].counts[static_cast<counter>(c)]);
     }
   }
+}
+
+// Extends the lists that precede it, so that the parts of earlier versions remain readable.
+template <class Bytes, class Interval>
+void pass_waits(Bytes& bytes, Interval& i) {
+  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
+  const auto failures = [&bytes](auto& times) {
+    pass(bytes, times.refused);
+    pass(bytes, times.others);
+  };
+  for (auto* each : {&i.failed_response, &i.failed_service}) {
+    failures(each->times);
+    numbers(each->in_doubt_ns);
+  }
+  pass(bytes, i.overruns);
+  numbers(i.late_grants, i.longest_uncounted.value_ns, i.longest_uncounted.censored);
+  for (auto& o : i.operations) {
+    failures(o.failed);
+    numbers(o.longest_uncounted.value_ns, o.longest_uncounted.censored);
+  }
+  for (auto& c : i.unchecked.clients) numbers(c.refused, c.refused_wait_ns, c.waited_ns);
+  for (auto& f : i.unchecked.finished) numbers(f.refused);
 }
 
 // The same numbers in the same order, for both directions.
@@ -228,10 +259,9 @@ static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic
 std::string encode(const interval& whole) {
   interval_encoder out;
   pass_all(out, whole);
-  const bool has_more =
-      !whole.operations.empty() || whole.deadlock_victims > 0 || whole.work_pool_wait_ns > 0;
-  if (has_more || !whole.unchecked.empty()) pass_unchecked(out, whole.unchecked);
-  if (has_more) pass_steps_and_operations(out, whole);
+  pass_unchecked(out, whole.unchecked);
+  pass_steps_and_operations(out, whole);
+  pass_waits(out, whole);
   return out.take();
 }
 
@@ -240,6 +270,7 @@ void decode(std::string_view bytes, interval& into) {
   pass_all(in, into);
   if (!in.at_end()) pass_unchecked(in, into.unchecked);
   if (!in.at_end()) pass_steps_and_operations(in, into);
+  if (!in.at_end()) pass_waits(in, into);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

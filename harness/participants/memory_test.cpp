@@ -85,6 +85,27 @@ TEST(interval_codec, carries_operations_and_deadlocks) {
   EXPECT_EQ(got.work_pool_wait_ns, 99U);
 }
 
+TEST(interval_codec, carries_failed_late_and_uncounted_waits) {
+  interval sent, got;
+  sent.failed_response.record(700, counter::refused_busy, true);
+  sent.failed_service.record(900, counter::doubt_lost, false);
+  sent.of_operation(1).failed.record(800, false);
+  sent.longest_uncounted = sent.of_operation(1).longest_uncounted = {5'000, true};
+  sent.overruns.record(300);
+  sent.late_grants = 1;
+  sent.unchecked.clients.push_back({.refused = 1, .refused_wait_ns = 2, .waited_ns = 3});
+  sent.unchecked.finished.push_back({.refused = true});
+  decode(encode(sent), got);
+  EXPECT_TRUE(got.failed_response.times.refused == sent.failed_response.times.refused);
+  EXPECT_EQ(got.failed_service.in_doubt_ns, 900);
+  EXPECT_EQ(got.operations.at(1).failed.both().max_ns(), 800);
+  EXPECT_EQ(got.operations.at(1).longest_uncounted, sent.longest_uncounted);
+  EXPECT_EQ(got.longest_uncounted, sent.longest_uncounted);
+  EXPECT_EQ(got.overruns.max_ns(), 300);
+  EXPECT_EQ(got.late_grants, 1U);
+  EXPECT_TRUE(got.unchecked == sent.unchecked);
+}
+
 TEST(interval_codec, refuses_what_is_cut_short) {
   std::mt19937_64 rng(4);
   const std::string bytes = encode(random_interval(rng));

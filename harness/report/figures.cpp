@@ -48,7 +48,7 @@ reading read_quantile(const figure& f, const json& list) {
     if (!entry.at("supported").get<bool>()) return {.too_few = whole_number(entry.at("n"))};
     const auto time = time_of(entry.at("value_ns"));
     if (!time) return {};
-    return {static_cast<double>(time->ns), time->censored};
+    return {static_cast<double>(time->ns), time->censored, {}, entry.value("refused", false)};
   }
   return {};
 }
@@ -317,6 +317,38 @@ constexpr std::array registry{
            .is = better::less,
            .path = "/longest_gap/length_ns",
            .younger = true},
+    figure{.name = "granted_p50",
+           .words = "p50 latency of the granted attempts",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/of_grants/p50_ns",
+           .younger = true,
+           .csv = "granted_p50_ns",
+           .json = "/granted_ns/p50"},
+    figure{.name = "granted_p99",
+           .words = "p99 latency of the granted attempts",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/of_grants/p99_ns",
+           .younger = true,
+           .csv = "granted_p99_ns",
+           .json = "/granted_ns/p99"},
+    figure{.name = "granted_max",
+           .words = "maximum latency of the granted attempts",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/of_grants/max_ns",
+           .younger = true,
+           .csv = "granted_max_ns",
+           .json = "/granted_ns/max"},
+    figure{.name = "late_grants",
+           .words = "grants after the wait timeout",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/late_grants/count",
+           .younger = true,
+           .csv = "late_grants",
+           .json = "/late_grants"},
 };
 
 std::string folded_name(std::string_view name) {
@@ -392,7 +424,8 @@ call_counts calls_of(const json& content) {
 std::string cell_text(const figure& f, const reading& r, bool bound) {
   if (!r.value) return "-";
   switch (f.in) {
-    case unit::time: return time_text(time_value{std::llround(*r.value), r.censored}, bound);
+    case unit::time:
+      return time_text(time_value{std::llround(*r.value), r.censored, r.refused}, bound);
     case unit::rate: return fmt::format("{}{}", bound ? ">= " : "", rate_text(*r.value));
     case unit::share:
     case unit::number:

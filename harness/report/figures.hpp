@@ -23,6 +23,7 @@ struct reading {
   bool censored = false;          // only a lower bound is known
   // The number of samples, if too few for the quantile: then it has no value.
   std::optional<std::int64_t> too_few{};
+  bool refused = false;  // censored by attempts that were refused before their timeout
 
   bool operator==(const reading&) const = default;
 };
@@ -95,7 +96,7 @@ struct call_counts {
 };
 call_counts calls_of(const nlohmann::ordered_json& content);
 
-// In a table: "1.2 ms", "> 1.0 s", "-". As a bound, ">= 1,234" and "<= 1.2 ms".
+// In a table: "1.2 ms", "> 1.0 s", "refused", "-". As a bound, ">= 1,234" and "<= 1.2 ms".
 std::string cell_text(const figure& f, const reading& r, bool bound = false);
 // On its own: "1.2 ms", "8,200/s", "52 %", "2.00".
 std::string value_text(const figure& f, double value, int decimals = 2);

@@ -49,6 +49,10 @@ std::string shown_time(const json& value, bool bound) {
   return value.is_number() || value.is_string() ? time_text(value, bound) : "-";
 }
 
+std::string shown_percentile(const json& value, const json& refused, bool bound) {
+  return is_true(refused) ? time_text(time_value{.refused = true}) : shown_time(value, bound);
+}
+
 std::string exposure_text(const std::string& stored) {
   if (stored == "requests that met a hold") return "contended requests";
   if (stored == "commits that met another") return "conflicting commits";

@@ -40,6 +40,8 @@ std::string shown_number(const json& value, int decimals);
 std::string shown_share(const json& value);
 // "12.3 ms", "> 1.0 s", as a bound "<= 12.3 ms".
 std::string shown_time(const json& value, bool bound = false);
+// The same, or "refused" if `refused` is true.
+std::string shown_percentile(const json& value, const json& refused, bool bound = false);
 // "p99.9" for 0.999.
 std::string name_of_quantile(double q);
 

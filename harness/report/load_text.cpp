@@ -23,16 +23,18 @@ json stage_data(const json& stage) {
   const double at_s = stage.at("at_s");
   const std::string to = rate_text(stage.at("to_per_s").get<double>());
   const bool is_ramp = stage.at("from_per_s") != stage.at("to_per_s");
-  json data{{"period",
-             fmt::format("{:.1f} to {:.1f} s", at_s, at_s + stage.at("length_s").get<double>())},
-            {"offered", is_ramp ? fmt::format("{} to {}/s",
-                                              rate_text(stage.at("from_per_s").get<double>()), to)
-                                : to + "/s"},
-            {"granted",
-             stage.at("tps").is_number() ? rate_text(stage.at("tps").get<double>()) + "/s" : "-"},
-            {"success", shown_share(stage.at("success_rate"))},
-            {"p50", shown_time(stage.at("response_p50_ns"))},
-            {"p99", shown_time(stage.at("response_p99_ns"))}};
+  json data{
+      {"period",
+       fmt::format("{:.1f} to {:.1f} s", at_s, at_s + stage.at("length_s").get<double>())},
+      {"offered",
+       is_ramp ? fmt::format("{} to {}/s", rate_text(stage.at("from_per_s").get<double>()), to)
+               : to + "/s"},
+      {"granted",
+       stage.at("tps").is_number() ? rate_text(stage.at("tps").get<double>()) + "/s" : "-"},
+      {"success", shown_share(stage.at("success_rate"))},
+      {"p50", shown_percentile(stage.at("response_p50_ns"), look(stage, {"response_p50_refused"}))},
+      {"p99",
+       shown_percentile(stage.at("response_p99_ns"), look(stage, {"response_p99_refused"}))}};
   std::string note;
   if (stage.at("dropped") != 0) note = fmt::format("{} dropped", stage.at("dropped").dump());
   if (stage.at("follows_spike") == true) {
@@ -45,6 +47,11 @@ json stage_data(const json& stage) {
                             : fmt::format("recovered from the spike after {:.1f} s",
                                           recovery.get<double>() / 1e9);
     }
+  }
+  const bool has_refused = is_true(look(stage, {"response_p50_refused"})) ||
+                           is_true(look(stage, {"response_p99_refused"}));
+  if (const json& p50 = look(stage, {"granted_p50_ns"}); has_refused && !p50.is_null()) {
+    note += fmt::format("{}p50 of the grants {}", note.empty() ? "" : "; ", shown_time(p50));
   }
   data["note"] = note;
   const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
@@ -69,6 +76,11 @@ json operation_data(const operation_row& o) {
                   with_plain_numbers(cell("samples", o.samples)));
   if (o.p50.value) text += ", p50 " + cell("p50", o.p50);
   if (o.p99.value) text += ", p99 " + cell("p99", o.p99);
+  if (o.p50.refused && o.granted_p50.value) {
+    const std::string of_grants = cell("p50", o.granted_p50);
+    text += "; p50 of the grants " + of_grants;
+    data["p50"] = fmt::format("{} (grants: {})", cell("p50", o.p50), of_grants);
+  }
   data["text"] = text;
   return data;
 }

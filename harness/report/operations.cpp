@@ -33,7 +33,7 @@ std::vector<operation_row> operation_rows(const nlohmann::ordered_json& content)
       return read_figure(known_figure(name), totals);
     };
     rows.push_back({each.at("name"), read("samples"), read("success_rate"), read("tps"),
-                    read("p50"), read("p99")});
+                    read("p50"), read("p99"), read("granted_p50")});
   }
   return rows;
 }

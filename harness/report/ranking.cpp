@@ -39,6 +39,7 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
   // Without half of the runs, a median is of the lucky ones.
   if (2 * known.size() <= repeats.size()) {
     into.values[at].value.reset();
+    into.values[at].refused = false;
     return;
   }
   into.values[at] = stats::upper_median(known);

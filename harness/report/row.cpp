@@ -95,6 +95,10 @@ std::vector<message> reasons_of(const json& content) {
   if (fairness.contains("starvation")) {
     for (const json& m : fairness.at("starvation")) reasons.push_back(saved_message(m));
   }
+  // Before version 1.20, the latency of an optimistic lock lasted until its commit.
+  if (run.value("workload", json()) == "commit" && !content.contains("late_grants")) {
+    reasons.push_back({"latency_includes_hold", {}});
+  }
   if (auto contention = contention_of(content)) reasons.push_back(std::move(*contention));
   const json& durations = content.at("durations");
   if (auto pipe = pipe_of(durations)) reasons.push_back(std::move(*pipe));
@@ -173,6 +177,10 @@ row read_row(const json& content) {
   r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
   r.untested = why_untested(verdict);
   r.obligations = verdicts::ledger_of_run(content);
+  if (content.value(json::json_pointer("/late_grants/timeout_ignored"), false)) {
+    r.reasons.push_back(
+        {"verdict_timeout_ignored", {content.at("late_grants").at("count").dump()}});
+  }
   // No column shows lost locks, so they become a footnote.
   for (const verdicts::obligation& o : r.obligations.all()) {
     if (o.why.id.starts_with("verdict_lost_")) r.reasons.push_back(o.why);
@@ -226,6 +234,20 @@ void row::add_obligations(const verdicts::ledger& of_run) {
   obligations.add(of_run);
   if (obligations.has(verdicts::kind::completed, verdicts::state::refuted))
     complete = valid = false;
+}
+
+bool has_refused_percentile(const row& r) {
+  return std::ranges::any_of(
+      figures(), [&r](const figure& f) { return is_kept_by_operation(f) && r[f.name].refused; });
+}
+
+std::string grants_text(const row& r, std::string_view separator) {
+  std::vector<std::string> parts;
+  for (const char* name : {"p50", "p99", "max"}) {
+    const std::string metric = fmt::format("granted_{}", name);
+    if (r[metric].value) parts.push_back(fmt::format("{} {}", name, r.cell(metric)));
+  }
+  return parts.empty() ? "none" : joined(parts, {}, separator);
 }
 
 std::uint64_t token_findings(const json& content) {

@@ -32,6 +32,7 @@ struct interval {
 struct operation_row {
   std::string name;
   reading samples, success_rate, tps, p50, p99;
+  reading granted_p50{};
 };
 
 struct row {
@@ -106,6 +107,12 @@ struct row {
   // Records a run that is not in the medians. After an error, the row is no longer valid.
   void add_obligations(const verdicts::ledger& of_run);
 };
+
+// Whether some percentile of the row falls among refused attempts.
+bool has_refused_percentile(const row& r);
+
+// The latency of the grants alone: "p50 1.2 ms, p99 3.4 ms, max 5.6 ms", or "none".
+std::string grants_text(const row& r, std::string_view separator = ", ");
 
 // The number of a run's violations that are stale fencing tokens without an overlap of holds.
 std::uint64_t token_findings(const nlohmann::ordered_json& content);

@@ -100,7 +100,7 @@ std::string_view counter_text(std::string_view name, const json& content) {
   static constexpr std::pair<std::string_view, std::string_view> texts[] = {
       {"refused_busy", "refused before the timeout"},
       {"refused_deadline", "timed out"},
-      {"refused_conflict", "timed out after conflicts"},
+      {"refused_conflict", "lost to conflicts"},
       {"unavailable", "reached no server"},
       {"doubt_deadline", "in doubt (no reply)"},
       {"doubt_lost", "in doubt (failed with an error)"},
@@ -127,6 +127,10 @@ std::string success_text(const json& content, const row& r) {
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
     if (is_ending && n != 0)
       others.push_back(fmt::format("{} {}", n.dump(), counter_text(name, content)));
+  }
+  if (const json& late = look(content, {"late_grants"}); count_of(look(late, {"count"})) > 0) {
+    others.push_back(fmt::format("{} granted up to {} after the timeout", late.at("count").dump(),
+                                 shown_time(late.at("max_overrun_ns"))));
   }
   // Before format 1.14, the success rate left out dropped attempts.
   const bool counts_dropped = content.at("verdict").contains("incomplete");
@@ -237,6 +241,8 @@ json data_of(const json& content, const row& r) {
   data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(content, r);
   data["cause"] = fault_at_violation(content);
   data["success"] = success_text(content, r);
+  const bool has_both = r["max"].censored && r["granted_max"].value;
+  data["grants_text"] = has_both ? json(grants_text(r, "  ")) : json();
   data["rate"] = rate_text_of(content, r);
   data["bound"] = r.bound && r.affected.tail;
   data["median_bound"] = r.bound && r.affected.median;

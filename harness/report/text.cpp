@@ -47,6 +47,7 @@ std::string duration_text(std::int64_t ns) {
 
 std::string time_text(const std::optional<time_value>& t, bool bound) {
   if (!t) return "-";
+  if (t->refused) return "refused";
   return fmt::format("{}{}", t->censored ? "> " : bound ? "<= " : "", duration_text(t->ns));
 }
 

@@ -17,13 +17,14 @@ namespace lockmark::report {
 struct time_value {
   std::int64_t ns = 0;
   bool censored = false;
+  bool refused = false;  // a percentile among attempts that were refused before their timeout
 
   bool operator==(const time_value&) const = default;
 };
 
 // "853 ns", "12.3 us", "1.2 ms", "1.0 s": three digits, and from 100 on no decimals.
 std::string duration_text(std::int64_t ns);
-// "1.2 ms"; "> 1.0 s" if censored; "<= 1.2 ms" as a bound; "-" without a value.
+// "1.2 ms"; "> 1.0 s" if censored; "refused"; "<= 1.2 ms" as a bound; "-" without a value.
 std::string time_text(const std::optional<time_value>& t, bool bound = false);
 // "1,234", "56.7", "0.123".
 std::string rate_text(double per_s);

@@ -18,7 +18,7 @@ json operation_json(const result& r, const config::operation& o, const operation
   }
   const auto granted = static_cast<double>(n[counter::granted]);
   const stats::attempts responses{
-      totals.response, static_cast<std::int64_t>(n.due() - n[counter::granted]), o.wait.count()};
+      totals.response, static_cast<std::int64_t>(n.due() - n[counter::granted]), &totals.failed};
   return {{"name", o.name},
           {"share", o.share},
           {"keys_per_attempt", o.keys_per_attempt},
@@ -27,7 +27,8 @@ json operation_json(const result& r, const config::operation& o, const operation
           {"success_rate", ratio(granted, static_cast<double>(n.due()))},
           {"tps", ratio(granted, r.window_s())},
           {"samples", n.attempts()},
-          {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed)}};
+          {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed,
+                                         totals.longest_uncounted)}};
 }
 
 }  // namespace

@@ -51,8 +51,7 @@ std::vector<std::string> hlog_comments(const result& r) {
 }
 
 // Quantiles of all attempts that ended in the interval, as run.json has those of the run.
-std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t length_ns,
-                          std::chrono::nanoseconds wait) {
+std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t length_ns) {
   json line;
   line["at_s"] = static_cast<double>(at_ns) / 1e9;
   line["length_s"] = static_cast<double>(length_ns) / 1e9;
@@ -63,8 +62,9 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
   }
   if (i.scheduled > 0) line["scheduled"] = i.scheduled;
   const auto add_quantile = [&](const char* name, series s, double q) {
-    const stats::attempts all = i.all_attempts(s, wait);
+    const stats::attempts all = i.all_attempts(s);
     line[name] = all.count() == 0 ? json() : time_ns(all.at_quantile(q));
+    if (q < 1 && all.at_quantile(q).refused) line["refused_metrics"].push_back(name);
   };
   add_quantile("response_p50_ns", series::response, 0.5);
   add_quantile("response_p99_ns", series::response, 0.99);
@@ -93,8 +93,7 @@ void run_folder::put(const std::string& name, Write write) {
   }
 }
 
-run_folder::run_folder(fs::path path, const config::job& job)
-    : path_(std::move(path)), wait_(job.shortest_wait()) {
+run_folder::run_folder(fs::path path, const config::job& job) : path_(std::move(path)) {
   create_empty(path_);
   try {
     write_whole("job.yaml", config::print_job(config::redacted(job)));
@@ -135,7 +134,7 @@ void run_folder::write_interval(const interval& whole, std::int64_t at_ns, std::
     const std::string_view tag = which == series::response ? "" : series_names[s];
     write_histogram(tag, at_ns, length_ns, whole[which]);
   }
-  timeline_file_.out() << timeline_line(whole, at_ns, length_ns, wait_);
+  timeline_file_.out() << timeline_line(whole, at_ns, length_ns);
   put(timeline_name, [&] { timeline_file_.flush(); });
   if (history_) write_history();
 }

@@ -46,8 +46,12 @@ json hosts_section(const result& r);
 json provenance_section(const result& r);
 
 // Defined in result_json.cpp. A mean that includes censored attempts is a lower bound as well.
+// `longest_other`: of waits that count only toward the maximum.
 json over_all_attempts(const stats::attempts& all, const stats::interval_bootstrap& series,
-                       std::uint64_t seed);
+                       std::uint64_t seed, const stats::quantile_ns& longest_other);
+
+// Defined in late_grants.cpp.
+json late_grants_section(const result& r);
 
 // Defined in attempts_json.cpp.
 json operations_section(const result& r);

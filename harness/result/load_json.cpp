@@ -40,6 +40,9 @@ json stages_section(const result& r) {
          {"tps", number(s.tps)},
          {"response_p50_ns", optional_time(s.p50)},
          {"response_p99_ns", optional_time(s.p99)},
+         {"response_p50_refused", s.p50 && s.p50->refused},
+         {"response_p99_refused", s.p99 && s.p99->refused},
+         {"granted_p50_ns", s.granted_p50_ns ? json(*s.granted_p50_ns) : json()},
          {"follows_spike", s.follows_spike},
          {"recovery_ns", s.recovery ? json(s.recovery->count()) : json()}});
   }

@@ -92,7 +92,7 @@ struct stability {
   stats::quantile_ns last;
 };
 
-// Of p50 over all attempts; intervals in which none ended have no say.
+// Of p50 over all attempts; intervals without attempts or with a refused p50 have no say.
 stability stability_of(const std::vector<timeline_point>& timeline);
 
 // In seconds since the window began.
@@ -202,9 +202,7 @@ struct result {
     const auto all = static_cast<double>(totals.counts.due());
     return all > 0 ? static_cast<double>(totals.counts[counter::granted]) / all : 0;
   }
-  stats::attempts responses() const {
-    return totals.all_attempts(series::response, job.shortest_wait());
-  }
+  stats::attempts responses() const { return totals.all_attempts(series::response); }
   // Whether the lock has answered at all.
   bool answered() const { return grants_in_all > 0 || totals.counts.answered() > 0; }
   // Why the verdict could not have been another one; none: a violation was found, or there were

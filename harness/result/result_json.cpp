@@ -143,6 +143,7 @@ json estimate_json(double q, std::int64_t n, bool supported, const stats::quanti
   return {{"q", q},
           {"n", n},
           {"supported", supported},
+          {"refused", value.refused},
           {"value_ns", supported ? time_ns(value) : json()},
           {"low_ns", supported ? time_ns(interval.low) : json()},
           {"high_ns", supported ? time_ns(interval.high) : json()}};
@@ -157,10 +158,14 @@ json gap_section(const result& r) {
 }
 
 json quantiles_section(const result& r) {
-  const stats::attempts services = r.totals.all_attempts(series::service, r.job.shortest_wait());
+  // The checker also sees the waits of clients that died or never returned.
+  const stats::quantile_ns longest_wait{r.found.fairness.longest_wait_ns(),
+                                        r.totals.longest_uncounted.censored};
   json j;
-  j["response"] = over_all_attempts(r.responses(), r.bootstrap, r.job.seed);
-  j["service"] = over_all_attempts(services, stats::interval_bootstrap{}, r.job.seed);
+  j["response"] = over_all_attempts(r.responses(), r.bootstrap, r.job.seed,
+                                    longest_of(longest_wait, r.totals.longest_uncounted));
+  j["service"] =
+      over_all_attempts(r.totals.all_attempts(series::service), {}, r.job.seed, longest_wait);
   return j;
 }
 
@@ -373,39 +378,40 @@ verdicts::ledger open_limits(const result& r) {
 }  // namespace
 
 json over_all_attempts(const stats::attempts& all, const stats::interval_bootstrap& series,
-                       std::uint64_t seed) {
+                       std::uint64_t seed, const stats::quantile_ns& longest_other) {
   json j;
   const std::int64_t n = all.count();
   const bool censored = all.censored > 0;
   j["n"] = n;
   j["granted"] = all.granted.count();
   j["not_granted"] = all.censored;
-  if (n == 0) {
-    j["mean_ns"] = j["max_ns"] = json();
-  } else {
-    const double sum = static_cast<double>(all.granted.sum_ns()) +
-                       static_cast<double>(all.censored) * static_cast<double>(all.limit_ns);
-    j["mean_ns"] = time_ns(std::llround(sum / static_cast<double>(n)), censored);
-    const std::int64_t max_ns = all.granted.max_ns();
-    j["max_ns"] = time_ns(censored ? std::max(max_ns, all.limit_ns) : max_ns, censored);
-  }
+  const stats::histogram failed = all.failed != nullptr ? all.failed->both() : stats::histogram{};
+  stats::histogram timed = all.granted;
+  timed.merge(failed);
+  const stats::quantile_ns longest = longest_of({timed.max_ns(), censored}, longest_other);
+  j["mean_ns"] =
+      n > 0 ? time_ns(std::llround(timed.empty() ? 0 : timed.mean_ns()), censored) : json();
+  j["max_ns"] = n > 0 || longest.value_ns > 0 ? time_ns(longest) : json();
   json list = json::array();
   for (const auto& e : stats::estimate_quantiles(all, series, quantiles, seed)) {
     list.push_back(estimate_json(e.q, e.n, e.supported, e.value, e.interval));
   }
   j["quantiles"] = std::move(list);
+  j["of_grants"] = distribution(all.granted);
+  j["of_failures"] = distribution(failed);
   return j;
 }
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.19";
+  j["schema_version"] = "1.20";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
   j["success_rate"] = r.totals.counts.due() > 0 ? number(r.success_rate()) : json();
   j["tps"] = r.window_ns > 0 ? number(r.tps()) : json();
   j["samples"] = r.attempts();
+  j["late_grants"] = late_grants_section(r);
   j["longest_gap"] = gap_section(r);
   j["marks"] = marks_section(r);
   j["faults"] = faults_section(r);

@@ -32,6 +32,7 @@ json worst_response(const result& r) {
     list.push_back({{"q", 0.99},
                     {"n", worst->attempts},
                     {"supported", worst->supported},
+                    {"refused", worst->supported && worst->value.refused},
                     {"value_ns", worst->supported ? time_ns(worst->value) : json()}});
   }
   return {{"client", worst ? json(worst->client) : json()},
@@ -89,8 +90,8 @@ json fairness_section(const result& r) {
   j["grants_to_reacquire_median"] = of(f.reacquire_distance(), 0.5);
   j["bypass_p99"] = of(f.bypass(), 0.99);
   j["bypass_max"] = of(f.bypass(), 1);
-  j["longest_wait_ns"] =
-      r.attempts() > 0 && !by_client.empty() ? json(f.longest_wait_ns()) : json();
+  const bool has_waits = r.attempts() > 0 || f.longest_wait_ns() > 0;
+  j["longest_wait_ns"] = has_waits && !by_client.empty() ? json(f.longest_wait_ns()) : json();
   j["grants_per_client_min"] =
       by_client.empty() ? json() : json(*std::min_element(by_client.begin(), by_client.end()));
   j["grants_per_client_max"] =

@@ -26,7 +26,6 @@ collector::collector(worker_pool& workers, const history_checker::shape& shape, 
     : pool_(workers),
       workers_(workers.members()),
       window_(w),
-      wait_(shape.wait_ns),
       sink_(std::move(sink)),
       reader_(journals_of(workers_), shape, w, std::move(limits), std::move(events)),
       waiting_(workers_.size()) {}
@@ -128,7 +127,7 @@ void collector::take(const interval& whole) {
 }
 
 void collector::add_point(const interval& whole, double at_s) {
-  const stats::attempts responses = whole.all_attempts(series::response, wait_);
+  const stats::attempts responses = whole.all_attempts(series::response);
   timeline_point p;
   p.at_s = at_s;
   p.length_s = static_cast<double>(whole.end_ns - whole.start_ns) / 1e9;

@@ -18,7 +18,6 @@ class collector {
   using event_sink = history_reader::event_sink;
 
   // The pool and the window must outlive this.
-  // `shape` says also how long an attempt may wait.
   collector(worker_pool& workers, const history_checker::shape& shape, window& w,
             interval_sink sink, event_sink events = {}, reading_limits limits = {});
 
@@ -68,7 +67,6 @@ class collector {
   worker_pool& pool_;
   const std::vector<pool_member*> workers_;
   window& window_;
-  const std::chrono::nanoseconds wait_;
   interval_sink sink_;
   history_reader reader_;
   std::uint64_t announced_limit_ = check::no_key_limit;

@@ -237,8 +237,7 @@ bool run_controller::must_stop_warming_up() const {
 
 // At least as long as requested, and then until the throughput has settled. Stages, traces, bursts
 // and standby jobs have a fixed timeline, so their window is announced before the load starts. The
-// same goes for a job on agents that has no warm-up, because its load would otherwise start before
-// its window.
+// same goes for a job without a warm-up, whose first attempts would otherwise precede its window.
 task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
@@ -247,10 +246,11 @@ task<void> run_controller::warm_up(result& r) {
   watch_->begin(went_, server_before_, resources_);
   housekeeper_.restart_round_count();
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
-  const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};
+  const bool starts_at_once = job_.warmup == duration{} && setup_.pacer == nullptr;
   const bool is_fixed =
       (job_.has_timeline() || job_.is_standby() || starts_at_once) && setup_.pacer == nullptr;
-  if (is_fixed) open_window(r, went_ + job_.warmup, true);
+  if (is_fixed) open_window(r, went_ + job_.warmup, !starts_at_once);
+  if (starts_at_once) went_ = from_ns(window_.start_ns.load());
   pool_.go(went_);
   std::vector<double> rates;
   std::int64_t before = 0;

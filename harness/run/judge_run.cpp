@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 #include <numeric>
 
 #include "harness/config/operations.hpp"
@@ -175,17 +174,19 @@ std::optional<message> result::untested() const {
 
 stability stability_of(const std::vector<timeline_point>& timeline) {
   std::vector<double> p50s;
-  std::int64_t censored_ns = std::numeric_limits<std::int64_t>::max();  // from there on
+  std::vector<stats::quantile_ns> points;
   for (const timeline_point& p : timeline) {
-    if (p.attempts == 0) continue;
+    if (p.attempts == 0 || p.response_p50.refused) continue;
     p50s.push_back(static_cast<double>(p.response_p50.value_ns));
-    if (p.response_p50.censored) censored_ns = std::min(censored_ns, p.response_p50.value_ns);
+    points.push_back(p.response_p50);
   }
   const double each_s = std::chrono::duration<double>(interval_length).count();
   const stats::trend trend = stats::find_trend(p50s, each_s);
   const auto end = [&](double value) -> stats::quantile_ns {
     const std::int64_t ns = std::llround(value);
-    return {ns, ns >= censored_ns};
+    const auto nearest = std::ranges::min_element(
+        points, {}, [ns](const stats::quantile_ns& p) { return std::abs(p.value_ns - ns); });
+    return {ns, nearest != points.end() && nearest->censored};
   };
   return {p50s.size() >= 4, trend.non_stationary, end(trend.first), end(trend.last)};
 }

@@ -51,7 +51,6 @@ history_checker::shape shape_of(const checked& what) {
   shape.lock_has = what.lock.has;
   shape.holders = what.holders;
   shape.clocks = what.clocks;
-  shape.wait_ns = what.job.shortest_wait().count();
   shape.steps = config::most_keys_per_attempt(what.job);
   shape.operations = config::operations_of(what.job).size();
   // Longer than a refusal takes to arrive.

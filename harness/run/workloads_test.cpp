@@ -62,7 +62,9 @@ result run_shipped(const char* name, std::vector<std::string> set,
   if (how == behind_job::adapter) {
     behind = std::make_unique<simulated_adapter_driver>(std::move(behind), adapter_script{});
   }
-  const workload_kind workload = job.has_steps() ? workloads::transaction() : workloads::mutex();
+  const workload_kind workload = lock.has.has(feature::optimistic) ? workloads::commit()
+                                 : job.has_steps()                 ? workloads::transaction()
+                                                                   : workloads::mutex();
   simulated_clock clock;
   return run_job_simulated({.job = job,
                             .lock = lock,
@@ -85,6 +87,64 @@ void expect_consistent_books(const result& r) {
   EXPECT_FALSE(r.self.littles_law_fails);
   if (r.success_rate() < 1) return;
   EXPECT_EQ(all.total_ns(), static_cast<double>(r.totals[series::response].sum_ns()));
+}
+
+TEST(observed_times, include_a_wait_that_spans_the_window_only_in_the_maximum) {
+  for (const behind_job how : {behind_job::memory, behind_job::adapter}) {
+    const result r = run_shipped(
+        "contended",
+        {"lock=memory/try_lock", "load.think=0s", "hold=1s", "wait=60s", "stop.samples=0"}, how);
+    const auto content = to_json(r);
+    EXPECT_GT(r.totals.longest_uncounted.value_ns, r.window_ns);
+    EXPECT_GT(content["quantiles"]["response"]["max_ns"], r.window_ns);
+    EXPECT_GT(content["fairness"]["longest_wait_ns"], r.window_ns);
+    EXPECT_GE(r.found.clients.never_granted, 10U);
+    EXPECT_LE(r.attempts(), 6U);
+    EXPECT_EQ(r.success_rate(), 1);
+  }
+}
+
+TEST(observed_times, include_every_attempt_without_a_warmup) {
+  for (const behind_job how : {behind_job::memory, behind_job::adapter}) {
+    const result r = run_shipped(
+        "contended", {"load.think=2500ms", "warmup=0s", "stop.duration=7s", "stop.samples=0"}, how);
+    EXPECT_EQ(r.attempts(), 48U);
+    EXPECT_GE(r.totals[series::response].max_ns(), 75'000'000);
+  }
+}
+
+TEST(observed_times, tell_refusals_from_timeouts) {
+  for (const behind_job how : {behind_job::memory, behind_job::adapter}) {
+    const auto p99_with = [how](const char* setting) {
+      const result r = run_shipped("contended", {"lock=memory/try_lock", setting}, how);
+      const stats::quantile_ns p99 = r.responses().at_quantile(0.99);
+      EXPECT_TRUE(p99.censored) << setting;
+      EXPECT_LE(p99.value_ns, r.found.fairness.longest_wait_ns()) << setting;
+      EXPECT_EQ(r.found.clients.highest_p99->value.refused, p99.refused) << setting;
+      return p99;
+    };
+    EXPECT_TRUE(p99_with("retry=none").refused);
+    EXPECT_TRUE(p99_with("wait=0s").refused);
+    EXPECT_FALSE(p99_with("wait=100ms").refused);
+  }
+}
+
+TEST(observed_times, include_the_backlog_of_an_overloaded_open_loop) {
+  const result r = run_shipped("contended", {"load.loop=open", "load.rate=100/s", "load.think=0s",
+                                             "hold=500ms", "stop.samples=0"});
+  ASSERT_GT(r.totals.counts[counter::in_flight_at_end], 0U);
+  const stats::histogram failed = r.totals.failed_response.times.both();
+  EXPECT_EQ(static_cast<std::uint64_t>(failed.count()), r.totals.counts.not_granted());
+  EXPECT_GT(failed.max_ns(), r.window_ns);
+  EXPECT_EQ(r.totals.failed_service.times.both().max_ns(), r.job.wait.count());
+}
+
+TEST(observed_times, leave_out_the_hold_of_an_optimistic_lock) {
+  const result r = run_shipped("contended", {"lock=memory/optimistic", "keys=own", "hold=6s"});
+  ASSERT_GT(r.attempts(), 0U);
+  EXPECT_EQ(to_json(r)["quantiles"]["response"]["max_ns"], 0);
+  EXPECT_EQ(r.totals.late_grants, 0U);
+  EXPECT_EQ(r.found.waits.all().total_ns(), 0);
 }
 
 TEST(several_keys, deadlock_in_random_order_and_not_in_sorted_order) {

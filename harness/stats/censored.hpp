@@ -1,15 +1,15 @@
 // Quantiles over all attempts, including those that were never granted.
 //
-// A histogram of granted attempts alone looks better the worse the lock gets. So attempts that
-// timed out, failed or had not ended count as later than every grant, and a quantile among them is
-// only known to exceed the time they were observed: "> T". A grant may take longer than T, having
-// waited for a free client first; then the quantile exceeds that as well, so that no censored
-// quantile reads below a smaller one.
+// A histogram of grants alone looks better the worse the lock gets. So attempts are ranked in four
+// groups: grants, refusals, other failures, and attempts without a time, such as dropped ones.
+// A quantile beyond the grants is censored. Its value is the longest time that any attempt up to
+// that rank took, so it was always observed, and it never reads below a smaller quantile.
 //
 // It formats nothing, and estimates no error (confidence.hpp).
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "harness/stats/histogram.hpp"
 
@@ -19,31 +19,34 @@ namespace lockmark::stats {
 struct quantile_ns {
   std::int64_t value_ns = 0;
   bool censored = false;
+  bool refused = false;  // censored by an attempt that was refused before its timeout
 
   bool operator==(const quantile_ns&) const = default;
 };
 
-// A view of one series of attempts; `granted` must outlive it.
+// How long attempts took that ended without a grant. A histogram is allocated on its first use.
+struct failed_times {
+  int digits = 3;
+  std::optional<histogram> refused{};  // before their timeout
+  std::optional<histogram> others{};   // timeouts, errors and unfinished attempts
+
+  void record(std::int64_t took_ns, bool was_refused, std::int64_t count = 1);
+  void merge(const failed_times& other);
+  void reset();
+  histogram both() const;
+};
+
+// A view of one series of attempts; `granted` and `failed` must outlive it.
 struct attempts {
   const histogram& granted;
-  std::int64_t censored = 0;  // attempts without a grant, >= 0
-  std::int64_t limit_ns = 0;  // T: the wait time-out, which a censored attempt exceeded
+  std::int64_t censored = 0;             // attempts without a grant, >= 0
+  const failed_times* failed = nullptr;  // those of them that have a time
 
   std::int64_t count() const { return granted.count() + censored; }
 
-  // What a censored quantile exceeds: T, or the latest grant where that took longer, as far as the
-  // histogram tells them apart.
-  std::int64_t latest_ns() const {
-    const bool within = granted.lowest_equivalent(granted.max_ns()) <= limit_ns;
-    return within ? limit_ns : granted.highest_equivalent(granted.max_ns());
-  }
-
-  // The rank-th smallest of all attempts, rank from 1; {0, false} if there are none. Never
-  // decreases from one rank to the next.
-  quantile_ns at_rank(std::int64_t rank) const {
-    if (rank > granted.count() && censored > 0) return {latest_ns(), true};
-    return {granted.value_at_rank(rank), false};
-  }
+  // The rank-th of all attempts, rank from 1; {0, false} if there are none. Never decreases from
+  // one rank to the next.
+  quantile_ns at_rank(std::int64_t rank) const;
 
   // HdrHistogram's convention: rank ceil(q * count). Censored exactly if the share of attempts
   // without a grant exceeds 1 - q.
@@ -51,5 +54,10 @@ struct attempts {
     return at_rank(histogram::rank_of_quantile(q, count()));
   }
 };
+
+// The longest of several waits, which is censored if any of them ended without a grant.
+inline quantile_ns longest_of(const quantile_ns& a, const quantile_ns& b) {
+  return {std::max(a.value_ns, b.value_ns), a.censored || b.censored};
+}
 
 }  // namespace lockmark::stats

@@ -56,6 +56,14 @@ class binomial {
   std::vector<double> mass_;
 };
 
+// The bootstrap knows only the number of failures, so the order statistics supply their times.
+confidence_interval with_failed_times(confidence_interval redrawn, const confidence_interval& exact,
+                                      const quantile_ns& first_failure) {
+  if (redrawn.low.censored) redrawn.low = exact.low.censored ? exact.low : first_failure;
+  if (redrawn.high.censored) redrawn.high = exact.high.censored ? exact.high : first_failure;
+  return redrawn;
+}
+
 }  // namespace
 
 std::int64_t samples_needed(double q) {
@@ -93,7 +101,8 @@ std::vector<quantile_estimate> estimate_quantiles(const attempts& all,
                                                   const interval_bootstrap& series,
                                                   std::span<const double> quantiles,
                                                   std::uint64_t seed) {
-  const auto redrawn = series.intervals(quantiles, all.latest_ns(), seed);
+  const quantile_ns first_failure = all.at_rank(all.granted.count() + 1);
+  const auto redrawn = series.intervals(quantiles, first_failure.value_ns, seed);
   std::vector<quantile_estimate> result;
   for (std::size_t i = 0; i < quantiles.size(); ++i) {
     const double q = quantiles[i];
@@ -101,7 +110,11 @@ std::vector<quantile_estimate> estimate_quantiles(const attempts& all,
     if (const auto exact = order_statistic_interval(all, q)) {
       estimate.supported = true;
       estimate.value = all.at_quantile(q);
-      estimate.interval = redrawn[i] ? wider(*exact, *redrawn[i]) : *exact;
+      estimate.interval =
+          wider(*exact, with_failed_times(redrawn[i].value_or(*exact), *exact, first_failure));
+      if (estimate.value.censored && is_supported(q, all.granted.count())) {
+        estimate.of_grants_ns = all.granted.value_at_quantile(q);
+      }
     }
     result.push_back(estimate);
   }

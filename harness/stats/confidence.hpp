@@ -101,6 +101,8 @@ struct quantile_estimate {
   bool supported = false;  // if false, neither value nor interval may be printed
   quantile_ns value;
   confidence_interval interval;  // the wider of the two
+  // If `value` is censored: the same quantile of the grants alone, if they support it.
+  std::optional<std::int64_t> of_grants_ns{};
 };
 
 std::vector<quantile_estimate> estimate_quantiles(const attempts& all,

@@ -59,7 +59,7 @@ coverage coverage_of(const quantile_case& c, double correlation, int rows, int p
       return static_cast<double>(ci.low.value_ns) <= c.true_ns() * 1.0005 &&
              static_cast<double>(ci.high.value_ns) >= c.true_ns() * 0.9995;
     };
-    const auto exact = order_statistic_interval({total, 0, timeout_ns}, c.q);
+    const auto exact = order_statistic_interval({total}, c.q);
     const auto redrawn = series.intervals(std::span(&c.q, 1), timeout_ns, 1, 200);
     covered.order_statistic += covers(*exact) ? 1 : 0;
     covered.printed += covers(wider(*exact, *redrawn.front())) ? 1 : 0;

@@ -18,10 +18,17 @@ histogram ramp(int n) {
   return h;
 }
 
+failed_times timeouts(std::int64_t n) {
+  failed_times all;
+  all.record(timeout_ns, false, n);
+  return all;
+}
+
 // R4: with 5 % time-outs p99 is only known to exceed the time-out; p90 is a number.
 TEST(censored, quantiles_are_over_all_attempts) {
   const histogram granted = ramp(950);
-  const attempts all{granted, 50, timeout_ns};
+  const failed_times failed = timeouts(50);
+  const attempts all{granted, 50, &failed};
   EXPECT_EQ(all.count(), 1'000);
   EXPECT_EQ(all.at_quantile(0.99), (quantile_ns{timeout_ns, true}));
   EXPECT_EQ(all.at_quantile(0.9), (quantile_ns{granted.highest_equivalent(900'000), false}));
@@ -33,8 +40,9 @@ TEST(censored, quantiles_are_over_all_attempts) {
 // Without any grant everything is censored; without any attempt the value is 0.
 TEST(censored, knows_its_extremes) {
   const histogram none;
-  EXPECT_EQ((attempts{none, 7, timeout_ns}.at_quantile(0.5)), (quantile_ns{timeout_ns, true}));
-  EXPECT_EQ((attempts{none, 0, timeout_ns}.at_quantile(0.5)), (quantile_ns{0, false}));
+  const failed_times failed = timeouts(7);
+  EXPECT_EQ((attempts{none, 7, &failed}.at_quantile(0.5)), (quantile_ns{timeout_ns, true}));
+  EXPECT_EQ((attempts{none}.at_quantile(0.5)), (quantile_ns{0, false}));
 }
 
 // Grants that waited for a free client first take longer than T. A quantile among those that were
@@ -43,7 +51,8 @@ TEST(censored, never_reads_below_a_smaller_quantile) {
   histogram granted;
   granted.record(timeout_ns / 2, 400);
   granted.record(7 * timeout_ns, 500);
-  const attempts all{granted, 100, timeout_ns};
+  const failed_times failed = timeouts(100);
+  const attempts all{granted, 100, &failed};
   quantile_ns last = all.at_rank(1);
   for (std::int64_t rank = 2; rank <= all.count(); ++rank) {
     const quantile_ns next = all.at_rank(rank);
@@ -51,7 +60,7 @@ TEST(censored, never_reads_below_a_smaller_quantile) {
     EXPECT_LE(last.censored, next.censored) << rank;
     last = next;
   }
-  EXPECT_EQ(all.at_quantile(0.99), (quantile_ns{granted.highest_equivalent(7 * timeout_ns), true}));
+  EXPECT_EQ(all.at_quantile(0.99), (quantile_ns{7 * timeout_ns, true}));
   interval_bootstrap series;
   for (int i = 0; i < 20; ++i) series.add(granted, 100);
   const std::vector<double> quantiles{0.5, 0.99};
@@ -60,12 +69,16 @@ TEST(censored, never_reads_below_a_smaller_quantile) {
   EXPECT_GE(estimates[1].interval.high.value_ns, estimates[0].interval.high.value_ns);
 }
 
-// Where both lie in one bucket of the histogram, T is the more exact.
-TEST(censored, exceeds_t_as_it_was_given) {
-  histogram granted;
-  granted.record(150'000'000, 10);
-  EXPECT_EQ((attempts{granted, 10, 149'999'999}.at_quantile(0.9)),
-            (quantile_ns{149'999'999, true}));
+TEST(censored, ranks_refusals_behind_grants_and_invents_no_time) {
+  const histogram granted = ramp(10);
+  failed_times failed = timeouts(10);
+  failed.record(500, true, 10);
+  failed.record(20'000, true, 10);
+  const attempts all{granted, 40, &failed};
+  EXPECT_EQ(all.at_rank(11), (quantile_ns{10'000, true, true}));
+  EXPECT_EQ(all.at_rank(30), (quantile_ns{20'000, true, true}));
+  EXPECT_EQ(all.at_rank(31), (quantile_ns{timeout_ns, true}));
+  EXPECT_EQ(all.at_rank(50), (quantile_ns{timeout_ns, true})) << "a dropped attempt";
 }
 
 // R15: the sample sizes below which a quantile is not printed.
@@ -146,7 +159,8 @@ TEST(bootstrap, carries_censored_attempts) {
     series.add(interval, r >= 10 && r < 15 ? 35 : 0);
   }
   const double quantiles[] = {0.5, 0.99};
-  const auto estimates = estimate_quantiles({total, 5 * 35, timeout_ns}, series, quantiles, 1);
+  const failed_times failed = timeouts(5 * 35);
+  const auto estimates = estimate_quantiles({total, 5 * 35, &failed}, series, quantiles, 1);
   EXPECT_FALSE(estimates[0].interval.high.censored);
   EXPECT_FALSE(estimates[1].value.censored);
   EXPECT_EQ(estimates[1].interval.high, (quantile_ns{timeout_ns, true}));
@@ -179,8 +193,7 @@ TEST(bootstrap, combines_the_intervals_of_long_runs) {
 TEST(confidence, estimates_only_what_is_supported) {
   const histogram granted = ramp(2'000);
   const double quantiles[] = {0.5, 0.99, 0.999};
-  const auto estimates =
-      estimate_quantiles({granted, 0, timeout_ns}, interval_bootstrap(), quantiles, 1);
+  const auto estimates = estimate_quantiles({granted}, interval_bootstrap(), quantiles, 1);
   EXPECT_TRUE(estimates[0].supported);
   EXPECT_TRUE(estimates[1].supported);
   EXPECT_FALSE(estimates[2].supported);

@@ -208,17 +208,19 @@ void client_outcomes::granted(std::uint32_t client, std::int64_t response_ns, st
   e.responses->record(response_ns, count);
 }
 
-void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns,
-                                  std::int64_t count) {
+void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count,
+                                  bool refused) {
   entry& e = clients_[client];
   e.not_granted += count;
-  e.waited_ns += waited_ns;
+  if (count <= 0 || clients_.size() > most_with_quantiles) return;
+  if (!e.failures) e.failures = std::make_unique<failed_times>(failed_times{.digits = 2});
+  e.failures->record(waited_ns / count, refused, count);
 }
 
 bool client_outcomes::starves(std::uint32_t client, const measurement& m) const {
   const entry& e = clients_[client];
   if (m.grants[client] > 0) return false;
-  return e.not_granted >= least_attempts || (e.not_granted >= 2 && e.waited_ns >= m.window_ns / 2);
+  return e.not_granted >= least_attempts || e.waited_ns > m.window_ns / 2;
 }
 
 namespace {
@@ -245,8 +247,12 @@ bool lower(const client_outcomes::share& a, const client_outcomes::share& b) {
 }
 
 bool later(const client_outcomes::quantile& a, const client_outcomes::quantile& b) {
-  return std::tuple(a.value.censored, a.value.value_ns, a.supported) >
-         std::tuple(b.value.censored, b.value.value_ns, b.supported);
+  // Any censored p99 is the worst possible, so one that is supported comes first.
+  const auto order = [](const client_outcomes::quantile& q) {
+    return std::tuple(q.value.censored, q.value.censored && q.supported, q.value.value_ns,
+                      q.supported);
+  };
+  return order(a) > order(b);
 }
 
 }  // namespace
@@ -266,17 +272,18 @@ client_outcomes::summary client_outcomes::summarised(const measurement& m) const
   s.too_many_for_quantiles = clients_.size() > most_with_quantiles;
   for (std::uint32_t client = 0; client < clients_.size(); ++client) {
     const entry& e = clients_[client];
-    if (e.attempts() == 0) continue;
+    if (e.attempts() == 0 && e.waited_ns == 0) continue;
     ++s.attempted;
     const bool starving = starves(client, m);
     if (starving) ++s.never_granted;
+    if (e.attempts() == 0) continue;
     const share success{client, e.attempts(), e.granted};
-    const bool hardly_tried = !starving && e.attempts() < least_attempts;
+    const bool hardly_tried = e.attempts() < least_attempts && (!starving || e.not_granted < 2);
     if (!hardly_tried && (!s.lowest_success || lower(success, *s.lowest_success))) {
       s.lowest_success = success;
     }
     if (s.too_many_for_quantiles) continue;
-    const attempts all{e.responses ? *e.responses : none, e.not_granted, m.limit_ns};
+    const attempts all{e.responses ? *e.responses : none, e.not_granted, e.failures.get()};
     const quantile p99 = p99_of(client, all, hardly_tried);
     if (!s.highest_p99 || later(p99, *s.highest_p99)) s.highest_p99 = p99;
   }

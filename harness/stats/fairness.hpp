@@ -128,8 +128,11 @@ class client_outcomes {
   explicit client_outcomes(std::size_t clients);
 
   void granted(std::uint32_t client, std::int64_t response_ns, std::int64_t count = 1);
-  // `waited_ns`: of all `count` attempts together.
-  void not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count = 1);
+  // `waited_ns`: of all `count` attempts together. `refused`: before their timeout.
+  void not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count = 1,
+                   bool refused = false);
+  // The part of any wait that lay in the window, whether or not its attempt counts.
+  void waited(std::uint32_t client, std::int64_t ns) { clients_[client].waited_ns += ns; }
 
   struct share {
     std::uint32_t client = 0;
@@ -143,7 +146,7 @@ class client_outcomes {
     quantile_ns value;
   };
   struct summary {
-    std::uint64_t attempted = 0;      // clients of which an attempt ended
+    std::uint64_t attempted = 0;      // clients that had an attempt or waited
     std::uint64_t never_granted = 0;  // of these, starving ones
     std::optional<share> lowest_success;
     std::optional<quantile> highest_p99;  // none also if there are too many clients
@@ -157,18 +160,18 @@ class client_outcomes {
     // Of each client in the window. Once the load ends, an attempt of the window may be granted
     // only because nobody else wants the lock any more.
     std::span<const std::uint64_t> grants;
-    std::int64_t limit_ns = 0;  // as in `attempts`
   };
-  // A client starves that had no grant in the window, although `least_attempts` failed, or two or
-  // more that took half of the window.
+  // A client starves if it had no grant in the window, although `least_attempts` failed or it
+  // waited for half of the window.
   summary summarised(const measurement& m) const;
 
  private:
   struct entry {
     std::int64_t granted = 0;
     std::int64_t not_granted = 0;
-    std::int64_t waited_ns = 0;  // in vain
+    std::int64_t waited_ns = 0;  // within the window
     std::unique_ptr<histogram> responses;
+    std::unique_ptr<failed_times> failures;
     std::int64_t attempts() const { return granted + not_granted; }
   };
   bool starves(std::uint32_t client, const measurement& m) const;

@@ -203,9 +203,8 @@ TEST(invocation_order, interpolates_what_it_discarded) {
 }
 
 // Ten seconds in which these clients had grants.
-client_outcomes::summary summarised(const client_outcomes& all, std::vector<std::uint64_t> grants,
-                                    std::int64_t limit_ns = 1'000 * ms) {
-  return all.summarised({10'000 * ms, grants, limit_ns});
+client_outcomes::summary summarised(const client_outcomes& all, std::vector<std::uint64_t> grants) {
+  return all.summarised({10'000 * ms, grants});
 }
 
 std::vector<std::uint64_t> first_four_of(std::size_t clients) {
@@ -278,7 +277,8 @@ TEST(client_outcomes, lets_nobody_starve_who_hardly_tried) {
   for (int i = 0; i < 10; ++i) all.granted(0, ms);
   for (int i = 0; i < 4; ++i) all.not_granted(1, ms);
   for (int i = 0; i < 2; ++i) all.not_granted(2, 3'000 * ms);
-  const auto found = summarised(all, {10, 0, 0, 0}, 3'000 * ms);
+  all.waited(2, 6'000 * ms);
+  const auto found = summarised(all, {10, 0, 0, 0});
   EXPECT_EQ(found.attempted, 3U);
   EXPECT_EQ(found.never_granted, 1U);
   EXPECT_EQ(found.lowest_success->client, 2U);

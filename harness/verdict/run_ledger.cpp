@@ -267,6 +267,10 @@ class run_evidence {
         at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
     if (const auto lost = lost_locks(); lost && !may_lose_locks)
       found_.refute(kind::advisory, *lost);
+    if (at("/late_grants/timeout_ignored") == true) {
+      found_.refute(kind::advisory,
+                    {"verdict_timeout_ignored", {std::to_string(count("/late_grants/count"))}});
+    }
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
     if (!at("/faults").empty() || !at("/standby").is_null()) return;
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
@@ -318,7 +322,11 @@ class run_evidence {
     const bool was_passed_over =
         at("/run/loop") == "closed" && at("/fairness/grants_per_client_min") == 0 &&
         count("/fairness/grants_per_client_max") >= grants_beside_shut_out_client;
-    return always_failed || was_passed_over;
+    const bool waited_throughout =
+        at("/fairness/grants_per_client_min") == 0 &&
+        count("/fairness/grants_per_client_max") > 1 &&
+        static_cast<double>(count("/fairness/longest_wait_ns")) / 1e9 >= window_s();
+    return always_failed || was_passed_over || waited_throughout;
   }
 
   // A violation counts in any run. Its absence counts only if the experiment took place.

@@ -157,8 +157,9 @@ void profiler::end_wait(client_state& c, const event& e, double weight) {
   k.waiting_writers -= c.is_reader ? 0 : 1;
   if (weight == 0) return;
 
-  // The response time does not include the way to an external client and back.
-  const std::int64_t pipe_ns = std::min<std::int64_t>(e.pipe_ns, c[part::free]);
+  // The response time does not include the way to an external client and back, nor the work and
+  // the commit of an optimistic lock.
+  const std::int64_t pipe_ns = std::min(e.excluded_ns(), c[part::free]);
   c[part::free] -= pipe_ns;
   split parts{.attempts = 1};
   for (const part p : all_parts) parts[p] = static_cast<double>(c[p]);
@@ -215,11 +216,12 @@ void profiler::keep_as_slow(const client_state& c, const event& e, const split& 
   }
   std::ranges::sort(turns, {}, &turn::granted_ns);
   if (turns.size() > most_turns_shown) turns.erase(turns.begin(), turns.end() - most_turns_shown);
+  const bool is_commit = e.kind == check::event_kind::committed;
   profile_.slow = {.key = e.key,
                    .client = e.client,
                    .due_ns = c.due_ns,
                    .began_ns = c.began_ns,
-                   .ended_ns = e.at_ns,
+                   .ended_ns = e.at_ns - (is_commit ? e.excluded_ns() : 0),
                    .granted = e.kind != check::event_kind::ended,
                    .parts = parts,
                    .other_grants = c.key->grants - c.grants_seen,

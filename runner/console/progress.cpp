@@ -80,7 +80,7 @@ void add_bar(pieces& l, double fraction, int width) {
 
 std::string quantiles_text(const run::progress& p, const form& f) {
   const auto shown = [](const stats::quantile_ns& t) {
-    return report::time_text(report::time_value{t.value_ns, t.censored});
+    return report::time_text(report::time_value{t.value_ns, t.censored, t.refused});
   };
   const std::string p99 = fmt::format("p99 {}", shown(p.response_p99));
   if (f.quantiles == 1) return p99;

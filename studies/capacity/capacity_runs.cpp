@@ -46,8 +46,9 @@ bool lacked_cores(const run::result& r) {
 
 std::string percentile_text(const stats::quantile_estimate& q) {
   if (!q.supported) return "";
-  return fmt::format(", {} {}", capacity::quantile_name(q.q),
-                     report::time_text(report::time_value{q.value.value_ns, q.value.censored}));
+  return fmt::format(
+      ", {} {}", capacity::quantile_name(q.q),
+      report::time_text(report::time_value{q.value.value_ns, q.value.censored, q.value.refused}));
 }
 
 }  // namespace

@@ -58,6 +58,7 @@ const std::vector<report::recorded_run>& evidence::of_label(std::string_view lab
 std::optional<figure> evidence::of(std::string_view label, const report::figure& what) const {
   std::vector<double> values;
   bool all_are_bounds = true;
+  bool any_refused = false;
   for (const auto& r : of_label(label)) {
     const bool is_timed = what.in == report::unit::time || what.in == report::unit::rate ||
                           what.name == "success_rate";
@@ -65,13 +66,14 @@ std::optional<figure> evidence::of(std::string_view label, const report::figure&
     const auto read = report::read_figure(what, r.content);
     if (!read.value) return std::nullopt;
     values.push_back(*read.value);
+    any_refused = any_refused || read.refused;
     all_are_bounds = all_are_bounds && is_bound_in(r, what);
   }
   if (values.empty()) return std::nullopt;
   std::ranges::sort(values);
   return figure{.values = std::move(values),
                 .may_be_lower = all_are_bounds && what.in == report::unit::time,
-                .may_be_higher = all_are_bounds && what.in == report::unit::rate};
+                .may_be_higher = any_refused || (all_are_bounds && what.in == report::unit::rate)};
 }
 
 std::uint64_t evidence::violated_runs(std::string_view label) const {

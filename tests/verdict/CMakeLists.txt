@@ -11,3 +11,7 @@ end_to_end_test(known_causes_test SOURCES ../combinations/python_test.cpp LONG
   DEFINES SCRIPT="tests/verdict/known_causes_test.py" ARGUMENT="Quick" LABELS server)
 end_to_end_test(workloads_test SOURCES ../combinations/python_test.cpp LONG
   DEFINES SCRIPT="tests/verdict/workloads_test.py" ARGUMENT="Quick" LABELS server)
+end_to_end_test(observed_times_test SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/verdict/observed_times_test.py" ARGUMENT="Quick" LABELS server)
+end_to_end_test(observed_times_extended_test SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/verdict/observed_times_test.py" ARGUMENT="Extended" LABELS extended)

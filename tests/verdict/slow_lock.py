@@ -65,7 +65,7 @@ class SlowLock(lockmark.Adapter):
         owner, deadline = uuid.uuid4().hex, time.monotonic() + call.wait
         lease_ms = str(round(call.lease * 1000))
         while self.redis("SET", call.name, owner, "PX", lease_ms, "NX") != b"+OK\r\n":
-            if time.monotonic() > deadline:
+            if time.monotonic() > deadline and self.cause != "ignores_timeout":
                 return None
             time.sleep(0.5 if self.cause == "polls_rarely" else 0.001)
         return owner

@@ -12,7 +12,7 @@
 namespace lockmark::report::html {
 namespace {
 
-// A percentile among failed attempts is the text "> TIMEOUT".
+// A percentile among failed attempts is the text "> N".
 double latency_in(const json& value) {
   if (!value.is_string()) return real_of(value);
   const std::string text = value;

@@ -30,7 +30,7 @@ inline constexpr std::array<ending, 8> endings{
     ending{"granted", "granted"},
     ending{"refused_busy", "refused before the wait timeout, not retried"},
     ending{"refused_deadline", "refused: not granted within the wait timeout"},
-    ending{"refused_conflict", "refused: commits conflicted until the wait timeout"},
+    ending{"refused_conflict", "refused: lost to conflicts"},
     ending{"unavailable", "no server was reachable"},
     ending{"doubt_deadline", "in doubt: no reply to the request"},
     ending{"doubt_lost",

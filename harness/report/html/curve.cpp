@@ -68,7 +68,7 @@ curve curve_of_summary(std::string name, const json& quantiles, bool bound) {
     const double q = real_of(look(entry, {"q"}));
     const json& value = look(entry, {"value_ns"});
     if (!(q > 0 && q < 1) || value.is_null()) continue;
-    c.shown[q] = shown_time(value, bound);
+    c.shown[q] = shown_percentile(value, look(entry, {"refused"}), bound);
     if (value.is_number_integer()) c.points.push_back({1 / (1 - q), value.get<std::int64_t>()});
   }
   return c;

@@ -48,6 +48,7 @@ quantile quantile_of(const subject& s, const char* which, double q) {
   if (!all.is_array()) return {};
   for (const json& entry : all) {
     if (real_of(look(entry, {"q"})) != q) continue;
+    if (is_true(look(entry, {"refused"}))) return {shown_percentile({}, true)};
     return {s.time(look(entry, {"value_ns"}), real_of(look(entry, {"q"}))), interval_of(entry)};
   }
   return {};
@@ -125,6 +126,17 @@ void add_figures(const subject& s, json& data) {
   data["p99"] = entry(0.99);
   data["quantiles"] = quantile_rows(s);
   data["tiles"] = json::array();
+  if (has_refused_percentile(r)) {
+    data["tiles"].push_back({{"head", "p50 of the grants"},
+                             {"text", cell_of(r, "granted_p50")},
+                             {"note", "grants only: " + grants_text(r)}});
+  }
+  if (r["late_grants"].value > 0) {
+    const std::string overrun = shown_time(s.at({"late_grants", "max_overrun_ns"}));
+    data["tiles"].push_back({{"head", "late grants"},
+                             {"text", cell_of(r, "late_grants")},
+                             {"note", fmt::format("up to {} after the timeout", overrun)}});
+  }
   for (const figure& f : figures()) {
     if (!f.tile.title.empty()) {
       data["tiles"].push_back(

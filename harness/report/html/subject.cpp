@@ -40,18 +40,21 @@ std::vector<double> even_edges(double window_s, std::size_t stretches) {
 curve acquire_curve(const subject& s, const char* which, const char* name,
                     const stats::histogram& granted) {
   const bool bound = s.in_table.bound;
-  if (granted.empty()) {
-    return curve_of_summary(name, s.at({"quantiles", which, "quantiles"}), bound);
+  curve summary = curve_of_summary(name, s.at({"quantiles", which, "quantiles"}), bound);
+  if (granted.empty()) return summary;
+  curve whole = curve_of(name, {granted, s.not_granted()}, bound);
+  // The log has no times of failed attempts.
+  for (auto& [q, text] : whole.shown) {
+    if (s.not_granted() > 0 && summary.shown.contains(q)) text = summary.shown.at(q);
   }
-  const auto wait_ns = static_cast<std::int64_t>(count_of(s.at({"run", "wait_ns"})));
-  return curve_of(name, {granted, s.not_granted(), wait_ns}, bound);
+  return whole;
 }
 
 // The histograms are large and end here: a page may have hundreds of runs.
 void keep(latency found, subject& s) {
   s.response = acquire_curve(s, "response", "latency", found.response);
   s.service = acquire_curve(s, "service", "service time", found.service);
-  s.timer_lag = curve_of("load generator timer lag", {found.timer_lag, 0, 0}, false);
+  s.timer_lag = curve_of("load generator timer lag", {found.timer_lag}, false);
   s.moments = std::move(found.moments);
 }
 

@@ -97,6 +97,8 @@ void sample_run::add_interval(std::int64_t start_ns, std::int64_t end_ns, int at
     i.counts[counter::tries] += 2;
     if (a % 20 == 0) {
       ++i.counts[counter::refused_deadline];
+      i.failed_response.record(second, counter::refused_deadline, false);
+      i.failed_service.record(second, counter::refused_deadline, false);
       continue;
     }
     ++i.counts[counter::granted];

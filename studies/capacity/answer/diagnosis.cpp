@@ -70,7 +70,8 @@ answer decline_answer(const findings& f, const decline& d) {
           fmt::format("The lock got slower during the search. At {}, {} went from {} to {} in "
                       "{:.0f} s. {}",
                       per_second_text(d.rate_per_s), what, seconds_text(d.first_s),
-                      seconds_text(d.last_s), d.within_s, outlook),
+                      d.ends_in_failures ? "failed requests" : seconds_text(d.last_s), d.within_s,
+                      outlook),
           "Look for state that grows in the client or the server. A longer --budget shows whether "
           "the trend continues."};
 }

@@ -39,7 +39,9 @@ TEST(capacity_plan, does_not_mistake_failed_attempts_for_long_waits) {
   f.search = search_with_limit(f, 200);
   stats::histogram granted;
   granted.record(5'000'000, 9960);
-  const stats::attempts all{.granted = granted, .censored = 40, .limit_ns = 1'000'000'000};
+  stats::failed_times timeouts;
+  timeouts.record(1'000'000'000, false, 40);
+  const stats::attempts all{.granted = granted, .censored = 40, .failed = &timeouts};
   f.search.confirming.resize(1);
   f.search.confirming.front().quantiles =
       stats::estimate_quantiles(all, {}, std::vector{0.99, 0.999}, 1);

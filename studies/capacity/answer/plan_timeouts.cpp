@@ -26,7 +26,7 @@ struct tail {
 
 std::optional<tail> tail_of(const stats::histogram& h) {
   for (const double q : {0.999, 0.99, 0.9, 0.5}) {
-    const auto i = stats::order_statistic_interval({h, 0, 0}, q);
+    const auto i = stats::order_statistic_interval({h}, q);
     if (!i) continue;
     return tail{q, static_cast<double>(h.value_at_quantile(q)) / 1e9,
                 static_cast<double>(i->low.value_ns) / 1e9,

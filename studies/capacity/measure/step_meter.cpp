@@ -96,6 +96,7 @@ void step_meter::see(const run::finished_attempt& attempt) {
     responses_by_part_[static_cast<std::size_t>(index)].record(attempt.took_ns, attempt.count);
   } else {
     failed_ += attempt.count;
+    failures_.record(attempt.took_ns, attempt.refused, attempt.count);
   }
   for (std::size_t i = 0; i < objectives_.size(); ++i) {
     stretch& part = seen_.against[i].parts[static_cast<std::size_t>(index)];
@@ -206,7 +207,7 @@ observation step_meter::observed() const {
     add_as_late(never_begun, run);
   }
   const stats::attempts all{
-      .granted = responses_, .censored = failed_ + never_begun, .limit_ns = wait_ns_};
+      .granted = responses_, .censored = failed_ + never_begun, .failed = &failures_};
   o.quantiles = stats::estimate_quantiles(all, {}, observed_quantiles(objectives_), 1);
   o.granted_per_s = static_cast<double>(grants_) * 1e9 /
                     static_cast<double>(std::max<std::int64_t>(1, stop_ns_ - from_ns_));
@@ -229,12 +230,13 @@ double step_meter::release_s() const {
 }
 
 std::vector<double> step_meter::tail_s(double part) const {
-  const stats::attempts all{.granted = responses_, .censored = failed_, .limit_ns = wait_ns_};
+  const stats::attempts all{.granted = responses_, .censored = failed_, .failed = &failures_};
   std::vector<double> tails;
   tails.reserve(objectives_.size());
   for (const objective& goal : objectives_) {
-    const std::int64_t ns =
-        all.count() > 0 ? all.at_quantile(1 - (part * goal.allowed())).value_ns : 0;
+    const stats::quantile_ns tail = all.at_quantile(1 - (part * goal.allowed()));
+    // Quick refusals must not look like an improvement.
+    const std::int64_t ns = tail.censored ? std::max(tail.value_ns, wait_ns_) : tail.value_ns;
     tails.push_back(static_cast<double>(ns) / 1e9);
   }
   return tails;

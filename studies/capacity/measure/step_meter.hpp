@@ -18,7 +18,7 @@ std::vector<double> observed_quantiles(const std::vector<objective>& objectives)
 // The start of a step, at most a tenth, is ignored because the queue starts empty.
 class step_meter {
  public:
-  // An attempt that was not granted counts as slower than `wait_ns`.
+  // `wait_ns`: the wait timeout.
   step_meter(const probe& step, std::int64_t start_ns, std::vector<objective> objectives,
              std::int64_t wait_ns);
 
@@ -65,6 +65,7 @@ class step_meter {
   stats::histogram timer_lag_;
   stats::histogram loop_lag_;
   std::int64_t failed_ = 0;
+  stats::failed_times failures_;
   std::uint64_t tries_ = 0;
   std::uint64_t answers_ = 0;                  // in the same intervals as the tries
   std::vector<std::vector<double>> stalls_s_;  // per objective

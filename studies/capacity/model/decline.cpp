@@ -112,7 +112,10 @@ std::optional<decline> find_decline(step_span steps, std::span<const objective> 
     const double limit_s = static_cast<double>(objectives[i].limit_ns) / 1e9;
     const auto tail_of = [i](const probed& step) { return step.tail_s.at(i); };
     spare_s = std::min(spare_s, limit_s - tail_of(std::ranges::min(closing(steps), {}, tail_of)));
-    consider(tail_decline(steps, i, limit_s));
+    std::optional<decline> of_tail = tail_decline(steps, i, limit_s);
+    const probed fastest = std::ranges::min(closing(steps), {}, tail_of);
+    if (of_tail) of_tail->ends_in_failures = fastest.found.granted_share < objectives[i].quantile;
+    consider(of_tail);
   }
   const double spare_factor = limit_per_s.value_or(HUGE_VAL) / steps.front().what.rate_per_s;
   consider(call_decline(steps, &probed::service_s, spare_s, spare_factor));

@@ -27,6 +27,8 @@ struct decline {
   double last_s = 0;
   double within_s = 0;  // the time between the two
   double left_s = 0;    // until an objective is missed at this pace; 0 if no headroom is left
+  // The percentile ended among failed attempts, so `last_s` only ranks it and must not be shown.
+  bool ends_in_failures = false;
 };
 
 // The first closing step that clearly missed an objective or had too many failures, or null.

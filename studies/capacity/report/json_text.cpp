@@ -34,6 +34,11 @@ std::string as_digits(const json& value, int digits) {
 }
 
 std::string as_quantile_time(const json& time) {
+  if (is_true(look(time, {"refused"}))) {
+    const json& of_grants = look(time, {"of_grants_s"});
+    return of_grants.is_null() ? "refused"
+                               : fmt::format("refused (grants: {})", as_time(of_grants));
+  }
   return (is_true(look(time, {"at_least"})) ? "> " : "") + as_time(look(time, {"s"}));
 }
 

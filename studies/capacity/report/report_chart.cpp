@@ -21,6 +21,7 @@ report::chart_series series_of(const json& search, double q) {
     for (const json& quantile : look(step, {"quantiles_of_last_run"})) {
       const json& s = look(quantile, {"value", "s"});
       if (real_of(look(quantile, {"q"})) != q || !s.is_number()) continue;
+      if (report::is_true(look(quantile, {"value", "refused"}))) continue;
       series.points.push_back({.x = real_of(per_s),
                                .y = std::max(1e3, real_of(s) * 1e9),
                                .label = as_quantile_time(look(quantile, {"value"})) + " at " +

@@ -23,12 +23,15 @@ json bounds_json(const bounds& b) {
 }
 
 json time_json(const stats::quantile_ns& t) {
-  return {{"s", static_cast<double>(t.value_ns) / 1e9}, {"at_least", t.censored}};
+  return {{"s", static_cast<double>(t.value_ns) / 1e9},
+          {"at_least", t.censored},
+          {"refused", t.refused}};
 }
 
 json quantile_json(const stats::quantile_estimate& e) {
   json j = {{"q", e.q}, {"n", e.n}};
   j["value"] = e.supported ? time_json(e.value) : json();
+  if (e.of_grants_ns) j["value"]["of_grants_s"] = static_cast<double>(*e.of_grants_ns) / 1e9;
   j["low"] = e.supported ? time_json(e.interval.low) : json();
   j["high"] = e.supported ? time_json(e.interval.high) : json();
   return j;

@@ -134,7 +134,7 @@ struct simulated_runs {
         s.waiting += wait_s / part_s;
       }
     }
-    o.quantiles = stats::estimate_quantiles({all, 0, 0}, {}, observed_quantiles(objectives), 1);
+    o.quantiles = stats::estimate_quantiles({all}, {}, observed_quantiles(objectives), 1);
   }
 
   double slowed_by_ = 1;

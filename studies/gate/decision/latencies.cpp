@@ -7,6 +7,23 @@
 #include "harness/stats/hlog.hpp"
 
 namespace lockmark::gate {
+namespace {
+
+double timeout_ns_of(const report::recorded_run& run) {
+  return report::real_of(report::look(run.content, {"run", "wait_ns"}));
+}
+
+}  // namespace
+
+bool failed_early(const report::reading& percentile, const report::recorded_run& run) {
+  return percentile.refused ||
+         (percentile.censored && 2 * percentile.value.value_or(0) < timeout_ns_of(run));
+}
+
+double ranking_value(const report::reading& percentile, const report::recorded_run& run) {
+  const double ns = percentile.value.value_or(0);
+  return failed_early(percentile, run) ? std::max(ns, timeout_ns_of(run)) : ns;
+}
 
 std::vector<latency_bucket> read_latencies(const report::recorded_run& run,
                                            const std::filesystem::path& folder) {
@@ -30,9 +47,11 @@ std::vector<latency_bucket> read_latencies(const report::recorded_run& run,
   });
   const double failed =
       report::real_of(report::look(run.content, {"quantiles", "response", "not_granted"}));
-  const double wait_ns = report::real_of(report::look(run.content, {"run", "wait_ns"}));
   if (failed > 0) {
-    all.push_back({std::max({1.0, wait_ns, static_cast<double>(granted.max_ns())}), failed});
+    const report::reading p99 = report::read_figure(report::known_figure("p99"), run.content);
+    const report::reading longest = report::read_figure(report::known_figure("max"), run.content);
+    const double ns = p99.censored ? ranking_value(p99, run) : longest.value.value_or(0);
+    all.push_back({std::max({1.0, ns, static_cast<double>(granted.max_ns())}), failed});
   }
   return all;
 }

@@ -4,13 +4,21 @@
 #include <filesystem>
 #include <vector>
 
+#include "harness/report/figures.hpp"
 #include "harness/report/read.hpp"
 #include "studies/gate/decision/samples.hpp"
 
 namespace lockmark::gate {
 
-// From latency.hlog in `folder`. An attempt without a grant counts as long as the job's `wait`.
-// Empty if the file is missing or damaged.
+// Whether a percentile of the run falls among attempts that failed well before their timeout.
+bool failed_early(const report::reading& percentile, const report::recorded_run& run);
+
+// The value by which the gate ranks a percentile. Attempts that failed early rank like timeouts, so
+// that failing quickly cannot win.
+double ranking_value(const report::reading& percentile, const report::recorded_run& run);
+
+// From latency.hlog in `folder`. Attempts without a grant rank behind all grants. Empty if the file
+// is missing or damaged.
 std::vector<latency_bucket> read_latencies(const report::recorded_run& run,
                                            const std::filesystem::path& folder);
 

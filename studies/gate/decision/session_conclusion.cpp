@@ -71,6 +71,46 @@ std::uint64_t violations_in(const std::vector<round_blocks>& side) {
   return sum;
 }
 
+// The blocks of a side whose percentile falls among early failures, if they determine its value.
+std::vector<value_doubt> early_failures(const metric& m, std::size_t index, double value,
+                                        const std::vector<round_blocks>& side) {
+  std::vector<value_doubt> found;
+  bool is_reached = false;
+  for (const round_blocks& r : side) {
+    for (const block& b : r) {
+      if (!doubt_in(b, index).observed) continue;
+      found.push_back(doubt_in(b, index));
+      is_reached = is_reached || value >= b.values[index];
+    }
+  }
+  const bool is_median = 2 * found.size() >= values_of(side, index).size();
+  if (!(m.is_pooled() ? is_reached : is_median)) found.clear();
+  return found;
+}
+
+// Early failures were ranked like timeouts. Nobody waited that long, so the finding reports an
+// observed lower bound instead, and no size of the change.
+void report_observed_times(finding& f, std::size_t index, const samples& all) {
+  const auto of_baseline = early_failures(f.of, index, f.baseline, all.baseline);
+  const auto of_candidate = early_failures(f.of, index, f.candidate, all.candidate);
+  if (of_baseline.empty() && of_candidate.empty()) return;
+  const auto least = [](const std::vector<value_doubt>& blocks) {
+    return std::max(1.0, std::ranges::min(blocks, {}, &value_doubt::observed).observed.value_or(0));
+  };
+  f.baseline_not_granted = !of_baseline.empty();
+  f.candidate_not_granted = !of_candidate.empty();
+  if (f.baseline_not_granted) f.baseline = least(of_baseline);
+  if (f.candidate_not_granted) f.candidate = least(of_candidate);
+  f.is_change_known = false;
+  f.shown = {.p_value = f.shown.p_value};
+  if (f.baseline_not_granted != f.candidate_not_granted) {
+    f.shown.effect = f.candidate_not_granted ? HUGE_VAL : -1;
+  }
+  if (f.candidate_not_granted && (f.how == decision::regression || f.how == decision::warning)) {
+    f.why = "worse, because a candidate run " + of_candidate.front().why;
+  }
+}
+
 }  // namespace
 
 std::string session::runs_text(std::size_t n) const {
@@ -199,6 +239,7 @@ finding session::find(std::size_t index) const {
   } else if (f.how != decision::pass) {
     f.why = why_worse(f, index);
   }
+  report_observed_times(f, index, all_);
   return f;
 }
 
@@ -215,7 +256,7 @@ void session::add_finding(std::size_t index, conclusion& c) const {
     c.notes.push_back(fmt::format("{} includes retries and any other traffic on the server",
                                   label_of(f.of.name)));
   }
-  if (f.of.is_pooled() && f.how == decision::pass && f.suspicious) {
+  if (f.of.is_pooled() && f.how == decision::pass && f.suspicious && f.is_change_known) {
     c.notes.push_back(fmt::format("{} is worse by {}, but chance can explain that: {}",
                                   label_of(f.of.name), size_text(f.of, f.shown.effect),
                                   slow_blocks_text(f.of, index)));
@@ -265,10 +306,15 @@ void session::judge(conclusion& c, bool disturbed) const {
 void session::explain_early_stop(conclusion& c) const {
   if (large_effect_) {
     const metric& m = metrics_[*large_effect_];
+    const auto has_no_factor = [&m](const finding& f) {
+      return f.of.name == m.name && f.candidate_not_granted;
+    };
+    const std::string factor = report::times_text(gap_between_sides(m, *large_effect_, all_));
     c.notes.push_back(fmt::format(
-        "the gate stopped early, because {} was at least {} times worse in every block "
+        "the gate stopped early, because {} was {} worse in every block "
         "of the candidate than in any of the baseline",
-        label_of(m.name), report::times_text(gap_between_sides(m, *large_effect_, all_))));
+        label_of(m.name),
+        std::ranges::any_of(c.metrics, has_no_factor) ? "far" : "at least " + factor + " times"));
   }
   for (finding& f : c.metrics) {
     if (f.how != decision::inconclusive) continue;

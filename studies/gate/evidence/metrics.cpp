@@ -12,9 +12,11 @@
 #include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
+#include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
 #include "studies/gate/decision/counts.hpp"
+#include "studies/gate/decision/latencies.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 
@@ -59,6 +61,14 @@ double least_of(const report::figure& f, const json& content) {
   return 1;
 }
 
+// The percentile of a slow candidate can be a bound without any failure.
+bool is_among_early_failures(const report::figure& f, const report::reading& r,
+                             const report::recorded_run& run) {
+  const json& response = report::look(run.content, {"quantiles", "response"});
+  const double granted = report::real_of(report::look(response, {"granted"}));
+  return granted < f.q * report::real_of(report::look(response, {"n"})) && failed_early(r, run);
+}
+
 optional_number read(std::string_view metric, const report::recorded_run& whole,
                      std::string_view who) {
   const report::recorded_run run = scoped(metric, whole);
@@ -72,6 +82,7 @@ optional_number read(std::string_view metric, const report::recorded_run& whole,
   }
   if (!r.value) return std::nullopt;
   if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
+  if (is_among_early_failures(f, r, run)) return std::max(1.0, ranking_value(r, run));
   const double least = least_of(f, run.content);
   return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
@@ -134,9 +145,14 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   }
   if (d.may_be_better)
     d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
-  const report::reading r = report::read_figure(f, scoped(m.name, run).content);
+  const report::recorded_run own = scoped(m.name, run);
+  const report::reading r = report::read_figure(f, own.content);
   d.may_be_worse = r.censored;
-  if (r.censored) {
+  if (is_among_early_failures(f, r, own)) {
+    d.observed = r.value;
+    d.why = fmt::format("has this percentile among {} attempts (grants: {})",
+                        r.refused ? "refused" : "failed", report::grants_text(report::row_of(own)));
+  } else if (r.censored) {
     d.why = fmt::format("has only a lower bound ({}), because {}", report::cell_text(f, r),
                         has_bounded_percentiles(run) ? "it was too slow to make enough attempts"
                                                      : "too many attempts were not granted");
@@ -308,7 +324,8 @@ bool is_bound(const report::recorded_run& run) {
   return !verdict.at("bound").is_null() && !has_only_pipe_limit;
 }
 
-std::string value_text(std::string_view metric, double value) {
+std::string value_text(std::string_view metric, double value, bool not_granted) {
+  if (not_granted) return "not granted";
   const report::figure& f = figure_of(metric);
   return report::value_text(f, f.in == report::unit::share ? std::min(1.0, value) : value, 3);
 }

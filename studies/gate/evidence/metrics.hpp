@@ -83,7 +83,8 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
                std::string_view who, pairing how = pairing::paired);
 
 // Text for people: "62.1 us", "15,200/s", "99.98 %", "2.000".
-std::string value_text(std::string_view metric, double value);
+// A percentile among early failures has no time to show.
+std::string value_text(std::string_view metric, double value, bool not_granted = false);
 
 // Identifies a machine: name, kernel, CPU model and cores.
 std::string host_fingerprint(const report::recorded_run& run);

@@ -79,12 +79,14 @@ std::string otava_csv(const std::vector<history_record>& history) {
 std::string benchmark_action_json(const outcome& o) {
   ordered_json all = ordered_json::array();
   for (const finding& f : o.found.metrics) {
-    ordered_json entry{{"name", o.job + "/" + f.of.name},
-                       {"unit", is_latency(f.of) ? "ns" : "per grant"},
-                       {"value", f.candidate},
-                       {"extra", fmt::format("{}; baseline {}, candidate {}", name_of(f.how),
-                                             value_text(f.of.name, f.baseline),
-                                             value_text(f.of.name, f.candidate))}};
+    if (f.candidate_not_granted) continue;
+    ordered_json entry{
+        {"name", o.job + "/" + f.of.name},
+        {"unit", is_latency(f.of) ? "ns" : "per grant"},
+        {"value", f.candidate},
+        {"extra", fmt::format("{}; baseline {}, candidate {}", name_of(f.how),
+                              value_text(f.of.name, f.baseline, f.baseline_not_granted),
+                              value_text(f.of.name, f.candidate))}};
     if (f.of.higher_is_better) {
       const bool is_rate = typical_name(f.of.name) == "throughput";
       entry["unit"] = is_rate ? "ns per grant" : "attempts per grant";
@@ -98,6 +100,7 @@ std::string benchmark_action_json(const outcome& o) {
 std::string bencher_json(const outcome& o, int version) {
   ordered_json all = ordered_json::object();
   for (const finding& f : o.found.metrics) {
+    if (f.candidate_not_granted) continue;
     // Bencher has `latency` in nanoseconds and `throughput` built in, and creates other measures.
     std::string measure = is_latency(f.of) ? "latency" : f.of.name;
     std::ranges::replace(measure, '_', '-');

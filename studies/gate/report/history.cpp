@@ -72,8 +72,8 @@ std::string history_line(const outcome& o) {
   line["grade"] = name_of(v.is());
   line.erase("started_utc");  // the same as "time"
   for (const finding& f : o.found.metrics) {
-    line["baseline_values"][f.of.name] = f.baseline;
-    line["candidate_values"][f.of.name] = f.candidate;
+    if (!f.baseline_not_granted) line["baseline_values"][f.of.name] = f.baseline;
+    if (!f.candidate_not_granted) line["candidate_values"][f.of.name] = f.candidate;
     if (f.is_change_known) line["worsening"][f.of.name] = f.shown.effect;
   }
   return line.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";

@@ -73,6 +73,7 @@ json metric_json(const finding& f) {
   j["tolerated"] = f.of.tolerated;
   j["baseline"] = f.baseline;
   j["candidate"] = f.candidate;
+  j["not_granted"] = {{"baseline", f.baseline_not_granted}, {"candidate", f.candidate_not_granted}};
   j["pairs"] = f.pairs;
   j["suspicious"] = f.suspicious;
   j["assessment"] = assessment_json(f.shown);
@@ -93,7 +94,8 @@ report::record metric_record(const outcome& o, const verdicts::verdict& v, const
                         {"commit", report::text_or_null(o.commit)},
                         {"metric", report::look(found, {"name"})}};
   for (const char* name : {"verdict", "baseline", "candidate", "pairs", "tolerated", "why"}) {
-    fields.emplace_back(name, report::look(found, {name}));
+    const bool has_no_time = report::is_true(report::look(found, {"not_granted", name}));
+    fields.emplace_back(name, has_no_time ? json() : report::look(found, {name}));
   }
   for (const char* name : {"worsening", "least", "most", "p_value", "smallest_detectable"}) {
     const json& value = report::look(found, {"assessment", name});
@@ -165,6 +167,8 @@ finding finding_in(const json& j, const std::string& file) {
   f.why = optional_text(j.at("why"));
   f.baseline = j.at("baseline");
   f.candidate = j.at("candidate");
+  f.baseline_not_granted = report::is_true(report::look(j, {"not_granted", "baseline"}));
+  f.candidate_not_granted = report::is_true(report::look(j, {"not_granted", "candidate"}));
   f.pairs = report::whole_count(j.at("pairs"));
   f.suspicious = j.at("suspicious");
   f.shown = assessment_in(j.at("assessment"));
@@ -249,7 +253,7 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.7";
+  j["schema_version"] = "1.8";
   j["verdict"] = verdict_of(o, v);
   j["exit_status"] = v.exit_status();
   j["reasons"] = o.found.reasons;

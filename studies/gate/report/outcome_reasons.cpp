@@ -16,11 +16,12 @@ bool was_found_worse(const finding& f) {
   return f.how == decision::regression || f.how == decision::warning;
 }
 
-// A failed attempt counts as one that took at least the whole wait timeout.
+// A failed attempt ranks behind every grant.
 bool may_be_worse_by_failures(const finding& f) {
   const bool is_lower_bound =
       figure_of(f.of.name).q > 0 && f.why.find("at least") != std::string::npos;
-  return was_found_worse(f) && (f.of.name == "success_rate" || is_lower_bound);
+  return was_found_worse(f) &&
+         (f.of.name == "success_rate" || is_lower_bound || f.candidate_not_granted);
 }
 
 std::string failing_share_text(const char* what, double before, double now) {
@@ -81,6 +82,8 @@ std::vector<std::string> shown_reasons(const outcome& o) {
       (is_ahead ? reasons : of_metrics).push_back(without_error_rate_name(reason));
     } else if (!failures.empty() && std::ranges::all_of(named, may_be_worse_by_failures)) {
       of_metrics.insert(of_metrics.begin(), failures);
+      // This reason has the latency of the grants.
+      if (named.front().candidate_not_granted) of_metrics.push_back(labeled_reason(named));
     } else {
       of_metrics.push_back(labeled_reason(named));
     }

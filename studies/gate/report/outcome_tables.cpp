@@ -51,6 +51,7 @@ std::string bounds_text(const finding& f, const conclusion& c) {
 
 std::string blind_spot_text(const finding& f, const conclusion& c) {
   if (f.missed) return f.how == decision::pass ? "see below" : "n/a";
+  if (f.baseline_not_granted || f.candidate_not_granted) return "n/a";
   if (!std::isfinite(f.shown.blind_spot)) return f.shown.least > -1 ? "n/a" : too_few(c);
   return change_text(f.of, f.shown.blind_spot);
 }
@@ -92,8 +93,8 @@ double candidate_without_drift(const finding& f) {
 
 change_row metric_row(const finding& f, const outcome& o) {
   change_row row{label_of(f.of.name),
-                 value_text(f.of.name, f.baseline),
-                 value_text(f.of.name, candidate_without_drift(f)),
+                 value_text(f.of.name, f.baseline, f.baseline_not_granted),
+                 value_text(f.of.name, candidate_without_drift(f), f.candidate_not_granted),
                  "n/a",
                  f.how,
                  decision_cell(f.how),
@@ -237,8 +238,8 @@ report::sheet_table statistics_table(const conclusion& c) {
                              {"", "detectable"}}};
   for (const finding& f : c.metrics) {
     table.rows.push_back({{label_of(f.of.name)},
-                          {value_text(f.of.name, f.baseline)},
-                          {value_text(f.of.name, f.candidate)},
+                          {value_text(f.of.name, f.baseline, f.baseline_not_granted)},
+                          {value_text(f.of.name, f.candidate, f.candidate_not_granted)},
                           {bounds_text(f, c)},
                           {fmt::format("{:g} %", 100 * f.of.tolerated)},
                           {blind_spot_text(f, c)}});

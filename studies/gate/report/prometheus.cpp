@@ -56,7 +56,8 @@ void add_gate(const json& gate_json, family_builder& out) {
     out.add({{"metric", name}}, gate_code(text_in(found, "verdict")));
     out.gauge("lockmark_gate_value", "Value of a metric on each side. Times are in seconds.");
     for (const char* side : {"baseline", "candidate"}) {
-      const double value = number_or(look(found, {side}), std::nan(""));
+      const bool not_granted = report::is_true(look(found, {"not_granted", side}));
+      const double value = not_granted ? infinity : number_or(look(found, {side}), std::nan(""));
       out.add({{"metric", name}, {"side", side}}, in_base_units(gate::figure_of(name), value));
     }
     out.gauge("lockmark_gate_tolerated_ratio", "Worsening of a metric that the gate tolerates.");

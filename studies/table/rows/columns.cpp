@@ -167,6 +167,12 @@ class metrics_layout {
 
   std::vector<std::string> notes() const {
     std::vector<std::string> all{translated(legend, in_)};
+    if (std::ranges::any_of(rows_, has_refused_percentile)) {
+      all.push_back(text_of({"table_refused", {}}, in_));
+    }
+    for (const row& r : rows_) {
+      if (has_refused_percentile(r)) all.push_back(text_of(grants_note(r, rows_), in_));
+    }
     if (std::ranges::any_of(rows_, [](const row& r) { return r["recovery"].value.has_value(); })) {
       all.push_back(translated(legend_of_recovery, in_));
     }

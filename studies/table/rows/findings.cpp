@@ -175,7 +175,8 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   if (r == nullptr) return {"-"};
   const figure& f = known_figure(metric);
   const reading& value = (*r)[metric];
-  has_timeouts_ = has_timeouts_ || value.censored;
+  has_timeouts_ = has_timeouts_ || (value.censored && !value.refused);
+  if (value.refused) refused_.push_back(r);
   if (value.value && !value.censored && r->is_bound(f)) {
     has_bounds_ = true;
     for (const message& m : r->reasons) {
@@ -184,7 +185,7 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   }
   sheet_cell cell{r->cell(metric), r->valid ? tone::plain : tone::doubtful};
   if (is_brief_ && cell.text.find("= ") == 1) cell.text.erase(2, 1);
-  if (is_page_ && value.value && f.in != unit::count) {
+  if (is_page_ && value.value && !value.refused && f.in != unit::count) {
     const interval runs = r->interval_of(f).value_or(interval{});
     cell.bar = {*value.value, runs.low, runs.high};
   }
@@ -266,6 +267,10 @@ void findings::add_brief_notes(layout_parts& to) const {
 }
 
 void findings::add_notes(layout_parts& to) const {
+  if (!refused_.empty() && !is_brief_) to.notes.push_back(sentence_of({"table_refused", {}}, in_));
+  for (const row* r : distinct(refused_)) {
+    to.notes.push_back(sentence_of(grants_note(*r, rows_), in_));
+  }
   if (is_brief_) {
     add_brief_notes(to);
     return;
@@ -436,7 +441,7 @@ void findings::add_verdicts(layout_parts& to) const {
 
 std::optional<double> coordinate(const row* r, std::string_view metric) {
   if (r == nullptr || !r->valid || (*r)[metric].value.value_or(0) <= 0) return std::nullopt;
-  return (*r)[metric].value;
+  return (*r)[metric].refused ? std::nullopt : (*r)[metric].value;
 }
 
 void add_throughput_point(const row* throughput, const row* latency, std::string_view metric,

@@ -109,10 +109,11 @@ class findings {
   footnotes bound_causes_;
   bool has_bounds_ = false;
   bool has_timeouts_ = false;
+  row_refs refused_;  // with a cell that shows "refused"
   std::vector<std::string> libraries_;
 };
 
-// A metric as a coordinate; nothing if it is unknown or the row is INVALID.
+// A metric as a coordinate; nothing if it is unknown or refused, or the row is INVALID.
 std::optional<double> coordinate(const row* r, std::string_view metric);
 
 // Adds a point for the throughput of one row and a latency of another, if both are known.

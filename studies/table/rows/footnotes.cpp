@@ -56,6 +56,17 @@ std::size_t footnotes::add(const message& m) {
   return static_cast<std::size_t>(same - notes_.begin()) + 1;
 }
 
+message grants_note(const row& r, const std::vector<row>& all) {
+  std::string name = name_with_options(r);
+  for (const auto part : {&row::topology, &row::scenario, &row::sweep}) {
+    const auto differs = [&](const row& other) {
+      return other.lock == r.lock && other.*part != r.*part;
+    };
+    if (!(r.*part).empty() && std::ranges::any_of(all, differs)) name += ", " + r.*part;
+  }
+  return {"table_grants", {name, grants_text(r)}};
+}
+
 std::string footnotes::mark(const std::vector<message>& messages) {
   std::set<std::size_t> numbers;
   for (const message& m : messages) numbers.insert(add(m));

@@ -6,8 +6,13 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/report/row.hpp"
 
 namespace lockmark::report {
+
+// The latency of a row's grants, for a table in which one of its percentiles is "refused".
+// `all`: the rows of the table, from which the note must tell it apart.
+message grants_note(const row& r, const std::vector<row>& all);
 
 class footnotes {
  public:

@@ -30,12 +30,16 @@ void add_operations(const std::vector<row>& rows, sheet& to) {
       const auto cell = [&r](const char* name, const reading& value) {
         return sheet_cell{cell_text(known_figure(name), value, r.is_bound(known_figure(name)))};
       };
+      sheet_cell p50 = cell("p50", o.p50);
+      if (o.p50.refused && o.granted_p50.value) {
+        p50.text += " (grants: " + cell("p50", o.granted_p50).text + ")";
+      }
       table.rows.push_back({{lock},
                             {o.name},
                             cell("samples", o.samples),
                             cell("success_rate", o.success_rate),
                             cell("tps", o.tps),
-                            cell("p50", o.p50),
+                            p50,
                             cell("p99", o.p99)});
     }
   }

@@ -25,7 +25,7 @@ constexpr std::string_view csv_column_order =
     "complete,reasons,run,runs,tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
     "bound_metrics,connections,reimplementation,sweep,measured,name,client_file,safety_declared,"
     "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
-    "limits";
+    "limits,granted_p50_ns,granted_p99_ns,granted_max_ns,late_grants,refused_metrics";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {
@@ -41,6 +41,15 @@ std::vector<std::string_view> bound_metrics(const row& r) {
   std::vector<std::string_view> names;
   for (const figure& f : figures()) {
     if (!f.csv.empty() && r.is_bound(f) && r[f.name].value) names.push_back(f.csv);
+  }
+  return names;
+}
+
+// The CSV names of the percentiles that fall among refused attempts.
+std::vector<std::string_view> refused_metrics(const row& r) {
+  std::vector<std::string_view> names;
+  for (const figure& f : figures()) {
+    if (!f.csv.empty() && r[f.name].refused) names.push_back(f.csv);
   }
   return names;
 }
@@ -82,6 +91,7 @@ record csv_fields(const row& r) {
   fields.emplace_back("rank", r.rank ? json(*r.rank) : json());
   append_fields(progress_and_error_fields(r), fields);
   fields.emplace_back("bound_metrics", joined(bound_metrics(r), {}, " "));
+  fields.emplace_back("refused_metrics", joined(refused_metrics(r), {}, " "));
   append_fields(setup_fields(r), fields);
   return fields;
 }
@@ -101,7 +111,8 @@ json operation_json(const operation_row& o) {
           {"success_rate", value("success_rate", o.success_rate)},
           {"tps", value("tps", o.tps)},
           {"samples", value("samples", o.samples)},
-          {"acquire_ns", {{"p50", value("p50", o.p50)}, {"p99", value("p99", o.p99)}}}};
+          {"acquire_ns", {{"p50", value("p50", o.p50)}, {"p99", value("p99", o.p99)}}},
+          {"granted_ns", {{"p50", value("p50", o.granted_p50)}}}};
 }
 
 void add_repeats(json& one, const row& r) {
@@ -137,6 +148,7 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     one["run"] = r.run;
     set_fields(progress_and_error_fields(r), one);
     one["bound_metrics"] = bound_metrics(r);
+    one["refused_metrics"] = refused_metrics(r);
     set_fields(setup_fields(r), one);
     if (!r.sweep.empty()) one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);

@@ -121,12 +121,13 @@ TEST(table, csv) {
             "tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
             "bound_metrics,connections,reimplementation,sweep,measured,"
             "name,client_file,safety_declared,started_utc,cpu,server_version,client_version,"
-            "lockmark_version,grade,headline,command_grade,limits\r");
+            "lockmark_version,grade,headline,command_grade,limits,granted_p50_ns,granted_p99_ns,"
+            "granted_max_ns,late_grants,refused_metrics\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
-            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,\r");
+            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
@@ -135,7 +136,7 @@ TEST(table, csv) {
       "run has "
       "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
       "redis/setnx,,true,,,,,,undecided,\"UNDECIDED: the run has not ended yet, or was killed\","
-      "undecided,\r");
+      "undecided,,,,,,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -165,15 +166,15 @@ TEST(table, json_keys) {
     std::vector<std::string> keys;
     for (const auto& item : r.items()) keys.push_back(item.key());
     EXPECT_THAT(
-        keys,
-        ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
-                    "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
-                    "server_commands_per_acquire", "recovery_ns", "safety_class", "durability",
-                    "violations", "valid", "reasons", "bound", "run", "progress", "errors",
-                    "top_error", "top_error_count", "bound_metrics", "connections",
-                    "reimplementation", "sweep", "measured", "name", "client_file",
-                    "safety_declared", "started_utc", "cpu", "server_version", "client_version",
-                    "lockmark_version", "grade", "headline", "command_grade"));
+        keys, ElementsAre(
+                  "lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
+                  "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
+                  "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
+                  "safety_class", "durability", "violations", "valid", "reasons", "bound", "run",
+                  "progress", "errors", "top_error", "top_error_count", "bound_metrics",
+                  "refused_metrics", "connections", "reimplementation", "sweep", "measured", "name",
+                  "client_file", "safety_declared", "started_utc", "cpu", "server_version",
+                  "client_version", "lockmark_version", "grade", "headline", "command_grade"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
