@@ -82,7 +82,9 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
   }
 
   private void useMySql(String hosts) throws Exception {
-    String url = "jdbc:mariadb://" + hosts + "?connectTimeout=" + connectMillis();
+    // Without TLS, MySQL's first login of a user needs the server's RSA key.
+    String url = "jdbc:mariadb://" + hosts + "?allowPublicKeyRetrieval=true&connectTimeout="
+        + connectMillis();
     // The driver's own pool stalls if clients have to wait for its connections.
     pool = setup.option("pool_size", "").isEmpty() ? driverPool(url) : hikariPool(url);
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name VARCHAR(64) NOT NULL PRIMARY KEY,"

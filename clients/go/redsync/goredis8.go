@@ -20,3 +20,6 @@ var (
 	newRedisClient = redis.NewClient
 	newPool        = goredis.NewPool
 )
+
+// go-redis 8 always obeys the deadline of a context.
+func obeyDeadlines(*redisOptions) {}

@@ -18,3 +18,6 @@ var (
 	newRedisClient = redis.NewClient
 	newPool        = goredis.NewPool
 )
+
+// go-redis 9 ignores the deadline of a context by default.
+func obeyDeadlines(options *redisOptions) { options.ContextTimeoutEnabled = true }

@@ -28,18 +28,23 @@ type library struct {
 	nodes      []*redisClient
 	locks      *redsync.Redsync
 	ownRetries bool
+	timedTries bool
 	tries      int
 	options    []redsync.Option
 }
 
 func (l *library) connect(setup *lockmark.Setup) (err error) {
 	db, _ := strconv.Atoi(setup.Path)
+	l.timedTries = setup.Options["timeout_factor"] != ""
 	var pools []redsyncredis.Pool
 	for _, address := range setup.Hosts {
 		options := &redisOptions{Addr: address, Username: setup.User, Password: setup.Password,
 			DB: db, PoolSize: numberOr(setup.Options["pool_size"], setup.Clients+1)}
 		if setup.TLS {
 			options.TLSConfig = &tls.Config{InsecureSkipVerify: !setup.TLSVerify}
+		}
+		if l.timedTries {
+			obeyDeadlines(options)
 		}
 		node := newRedisClient(options)
 		l.nodes = append(l.nodes, node)
@@ -94,11 +99,25 @@ func reportValidity(mutex *redsync.Mutex, call *lockmark.Call) {
 	}
 }
 
+// A client that obeys deadlines would abandon a request at the end of the wait, and so leave its
+// key behind. A cancellation only ends the retries.
+func (l *library) limitWait(ctx context.Context, wait time.Duration) (context.Context, func()) {
+	if !l.timedTries {
+		return context.WithTimeout(ctx, wait)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	timer := time.AfterFunc(wait, cancel)
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
+}
+
 func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
 	tries := 1
 	if l.ownRetries && call.Wait > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, call.Wait)
+		ctx, cancel = l.limitWait(ctx, call.Wait)
 		defer cancel()
 		tries = l.tries
 	}
