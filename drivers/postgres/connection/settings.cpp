@@ -12,8 +12,6 @@
 namespace lockmark::postgres {
 namespace {
 
-constexpr std::string_view default_isolation = "default_transaction_isolation";
-
 // Each with the first server version that has it.
 constexpr std::array<std::pair<std::string_view, int>, 5> server_timeouts{{
     {"statement_timeout", 0},
@@ -26,6 +24,7 @@ constexpr std::array<std::pair<std::string_view, int>, 5> server_timeouts{{
 setting_values required_settings(const connection& c, const greeting& hello) {
   setting_values all = hello.settings;
   all.emplace(default_isolation, "read committed");
+  std::erase_if(all, [](const auto& setting) { return setting.second == server_default; });
   all.emplace("exit_on_error", "off");  // a wait that times out is an error
   for (const auto& [name, since] : server_timeouts) {
     if (c.server_version() >= since && disables_timeout(c, name)) all.emplace(name, "0");
@@ -75,7 +74,8 @@ task<answer> greet_pooler(connection& c, const greeting& hello, time_point deadl
     if (found == current.end() ? !current.empty() : found->second == value) continue;
     if (name == default_isolation) {
       // This must precede any query. Unlike SET TRANSACTION, it logs no warning without BEGIN.
-      c.preamble.insert(c.preamble.begin(), "SET transaction_isolation = 'read committed'");
+      c.preamble.insert(c.preamble.begin(),
+                        "SET transaction_isolation = " + string_constant(value));
     } else {
       c.preamble.push_back(set_statement(c, name, value));
     }

@@ -15,7 +15,7 @@ constexpr const char* settings_query =
     "'synchronous_standby_names', 'max_connections', 'max_locks_per_transaction',"
     "'shared_buffers', 'autovacuum', 'checkpoint_timeout', 'deadlock_timeout', 'lock_timeout',"
     "'default_transaction_isolation', 'idle_in_transaction_session_timeout',"
-    "'client_connection_check_interval')";
+    "'client_connection_check_interval', 'transaction_isolation')";
 
 // Statements are not counted by the server. Its processes report once a second.
 constexpr const char* counters_query =
@@ -45,7 +45,12 @@ task<description> describe_server(control_connection& c, time_point deadline) {
   description facts;
   const bool pooled = c.link().is_pooled();
   const answer settings = co_await c.try_query(settings_query, deadline);
-  for (const auto& [name, value] : read_settings(settings)) {
+  setting_values values = read_settings(settings);
+  // Behind a pooler, each transaction sets its level and the default stays unchanged.
+  if (const auto level = values.extract("transaction_isolation")) {
+    values[std::string(default_isolation)] = level.mapped();
+  }
+  for (const auto& [name, value] : values) {
     facts.emplace_back("server." + (name == "server_version" ? "version" : name), value);
   }
   const std::string version = co_await c.try_value("SELECT version()", deadline);
