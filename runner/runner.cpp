@@ -110,7 +110,7 @@ void runner::start() {
 resolved_target& runner::servers(const std::string& target, const inject::fault_needs& needs) {
   if (const auto found = servers_.find(target); found != servers_.end()) return found->second;
   start();
-  if (!target.starts_with("local:")) {
+  if (!target.starts_with("local:") || target.find('?') != std::string::npos) {
     clear_progress();  // notes about the target may follow
   } else if (bar_) {
     bar_->show("starting " + target.substr(target.find(':') + 1));

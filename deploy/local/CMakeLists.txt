@@ -9,7 +9,7 @@ lockmark_library(lm_local OPTIMIZE Og
     ask.cpp certificates.cpp cluster.cpp directory.cpp keeper.cpp keeper_start.cpp
     ports.cpp probe.cpp process.cpp record.cpp registry.cpp roles.cpp settings.cpp
     leader_crash.cpp server_settings.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp
-    ../../drivers/local_servers.cpp ${topologies}
+    effective_settings.cpp ../../drivers/local_servers.cpp ${topologies}
   USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::SSL)
 backend_sources(settings local/*.mustache)
 lockmark_templates(lm_local lockmark::local FILES ${settings})

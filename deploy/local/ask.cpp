@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include <charconv>
 #include <cstdlib>
@@ -10,6 +11,8 @@
 
 #include "deploy/local/process.hpp"
 #include "deploy/local/shell.hpp"
+#include "deploy/local/versions.hpp"
+#include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::local {
@@ -68,9 +71,27 @@ std::vector<cluster_node> nodes_told_by(const server_info& server) {
   return all;
 }
 
+// The reply goes to a file because run_shell() keeps only the end of a long output.
+std::string ask_server(const cluster_info& cluster, const server_info& server,
+                       const probe& request) {
+  if (!kind_of(cluster.topology).ends_with("-tls")) {
+    return answer_of(request, server.port, client_patience);
+  }
+  const auto folder = std::filesystem::path(cluster.directory) / server.name;
+  const std::string file = fmt::format("reply-{}", getpid());
+  run_shell(fmt::format("cd '{}' && exec openssl s_client -quiet -CAfile ca.pem "
+                        "-connect 127.0.0.1:{} >{} <<'END'\n{}\nEND",
+                        folder.string(), server.port, file, request.question),
+            client_patience);
+  std::string reply = readable_text(folder / file);
+  std::filesystem::remove(folder / file);
+  return reply;
+}
+
 std::string ask_postgres(const cluster_info& cluster, const server_info& server,
                          std::string_view statements) {
-  const auto program = std::filesystem::weakly_canonical(find_program("postgres", "postgresql"));
+  const auto program =
+      std::filesystem::weakly_canonical(program_of(cluster.topology, "postgres", "postgresql"));
   const ran said = run_shell(
       fmt::format(
           "unset PGPASSFILE {}; "
@@ -85,12 +106,15 @@ std::string ask_postgres(const cluster_info& cluster, const server_info& server,
 
 std::string ask_mariadb(const cluster_info& cluster, const server_info& server,
                         std::string_view statements) {
-  const ran said =
-      run_shell(fmt::format("cd '{}' && exec mariadb --no-defaults --user=root "
-                            "--socket={}/data/mariadb.sock --connect-timeout=2 --skip-column-names "
-                            "--execute=\"{}\"",
-                            cluster.directory, server.name, statements),
-                client_patience);
+  const bool is_mysql = server.name == "mysql";
+  const std::string client =
+      is_mysql ? program_of(cluster.topology, "mysql", "mysql-client-core") : "mariadb";
+  const ran said = run_shell(
+      fmt::format("cd '{}' && exec '{}' --no-defaults --user=root --socket={}/data/{}.sock "
+                  "--connect-timeout=2 --skip-column-names --execute=\"{}\"",
+                  cluster.directory, client, server.name, is_mysql ? "mysql" : "mariadb",
+                  statements),
+      client_patience);
   return said.status == 0 ? fmt::format("{}\n", said.output) : std::string{};
 }
 

@@ -15,11 +15,6 @@
 namespace lockmark::local {
 namespace {
 
-setting_rules rules_of(std::string_view topology) {
-  const auto rules = servers_of(topology).settings;
-  return rules == nullptr ? setting_rules{} : *rules;
-}
-
 std::string problem_of(std::string_view topology, const std::string& name,
                        const std::string& value) {
   const setting_rules rules = rules_of(topology);
@@ -51,6 +46,11 @@ std::string complaint_in(std::string_view log, const server_settings& settings) 
 }
 
 }  // namespace
+
+setting_rules rules_of(std::string_view topology) {
+  const auto rules = servers_of(topology).settings;
+  return rules == nullptr ? setting_rules{} : *rules;
+}
 
 std::string normalized_setting(std::string_view name) {
   std::string normal = lower_case(name);
@@ -132,18 +132,6 @@ void confirm_settings(const cluster_info& cluster) {
                       cluster.topology, server.name, trimmed(line)));
     }
   }
-}
-
-std::vector<std::pair<std::string, std::string>> setting_facts(std::string_view topology) {
-  const server_settings settings = settings_in(topology);
-  if (settings.empty()) return {};
-  std::vector<std::pair<std::string, std::string>> facts;
-  for (const auto& [name, value] : settings) facts.emplace_back("server.setting." + name, value);
-  const auto durability = rules_of(topology).durability;
-  if (durability != nullptr && !durability(settings).empty()) {
-    facts.emplace_back("server.durability", durability(settings));
-  }
-  return facts;
 }
 
 }  // namespace lockmark::local

@@ -6,10 +6,10 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/topology.hpp"
@@ -17,6 +17,33 @@
 namespace lockmark::local {
 
 using server_settings = std::map<std::string, std::string>;
+
+struct setting_unit {
+  std::string_view suffix;  // in lower case
+  double factor = 1;
+};
+
+// `settings` have no effect while the setting `needs` is empty or matches the globs in `off`.
+struct setting_dependency {
+  std::string_view settings;
+  std::string_view needs;
+  std::string_view off = "off no 0";
+};
+
+// The sessions of the built-in `locks` replace `settings` with `value`.
+struct session_override {
+  std::string_view settings;
+  std::string_view value;
+  std::string_view locks;
+  std::string_view except_on{};  // a topology
+};
+
+// An option of the built-in `locks` replaces a setting, unless its value is "server".
+struct option_override {
+  std::string_view setting;
+  std::string_view option;
+  std::string_view locks;
+};
 
 // How one backend takes settings. Lists of names are globs, separated by blanks, in the spelling of
 // normalized_setting().
@@ -34,7 +61,17 @@ struct setting_rules {
                          const std::string& value) = nullptr;
   // For a server that does not report its durability. Empty if the settings do not change it.
   std::string_view (*durability)(const server_settings&) = nullptr;
+  // The value that the cluster's first server uses, or nothing if it is unknown. Required.
+  std::optional<std::string> (*read)(const cluster_info&, const std::string& name) = nullptr;
+  std::span<const setting_unit> units{};
+  std::string_view need_replicas{};
+  std::span<const setting_dependency> dependencies{};
+  std::span<const session_override> overrides{};
+  std::span<const option_override> options{};
 };
+
+// Empty rules if the topology takes no settings.
+setting_rules rules_of(std::string_view topology);
 
 // In lower case, and with '_' for '-'.
 std::string normalized_setting(std::string_view name);
@@ -53,8 +90,5 @@ start_error blame_settings(std::string_view topology, const start_error& error);
 
 // Throws start_error if a running server has logged that it changed or dropped a setting.
 void confirm_settings(const cluster_info& cluster);
-
-// For a run's description: "server.setting.NAME", and "server.durability" if no server reports it.
-std::vector<std::pair<std::string, std::string>> setting_facts(std::string_view topology);
 
 }  // namespace lockmark::local

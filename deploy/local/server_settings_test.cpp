@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "deploy/local/effective_settings.hpp"
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
 
@@ -62,9 +63,10 @@ TEST(server_settings, that_cannot_work_are_refused_before_the_start) {
 
 TEST(server_settings, decide_the_durability_that_a_server_does_not_report) {
   for (const char* name : {"zookeeper-3?forceSync=no", "etcd?unsafe-no-fsync=true"}) {
-    EXPECT_THAT(setting_facts(name), Contains(Pair("server.durability", "as the kernel writes")));
+    EXPECT_THAT(settings_of_run(name, {}, "", {}).facts,
+                Contains(Pair("server.durability", "as the kernel writes")));
   }
-  EXPECT_THAT(setting_facts("etcd?unsafe-no-fsync=false"), testing::SizeIs(1));
+  EXPECT_THAT(settings_of_run("etcd?unsafe-no-fsync=false", {}, "", {}).facts, testing::SizeIs(1));
 }
 
 TEST(server_settings, do_not_change_the_kind_of_a_topology) {

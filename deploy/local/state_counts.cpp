@@ -4,16 +4,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <optional>
 
+#include "deploy/local/ask.hpp"
 #include "deploy/local/error.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/servers.hpp"
-#include "deploy/local/shell.hpp"
-#include "deploy/local/versions.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -55,23 +51,8 @@ void server_counter::add(const std::string& noun, std::string_view reply, std::s
   sums[noun] += *count;
 }
 
-// The reply goes to a file because run_shell() keeps only the end of a long output.
 std::string server_counter::ask(const probe& request) const {
-  if (!kind_of(cluster.topology).ends_with("-tls")) {
-    return answer_of(request, server.port, counting_limit);
-  }
-  const auto folder = std::filesystem::path(cluster.directory) / server.name;
-  std::filesystem::remove(folder / "counts");
-  run_shell(fmt::format("cd '{}' && exec openssl s_client -quiet -CAfile ca.pem "
-                        "-connect 127.0.0.1:{} >counts <<'END'\n{}\nEND",
-                        folder.string(), server.port, request.question),
-            counting_limit);
-  std::ifstream reply(folder / "counts");
-  return {std::istreambuf_iterator<char>(reply), {}};
-}
-
-bool can_count_state(const cluster_info& cluster) {
-  return cluster.servers.front().name != "mysql";
+  return ask_server(cluster, server, request);
 }
 
 state_counts count_state(const cluster_info& cluster) {

@@ -18,7 +18,6 @@ namespace {
 void expect_growth(const char* topology, std::string_view script, const state_counts& growth) {
   SCOPED_TRACE(topology);
   const auto servers = cluster::start(topology, {.counts_state = true});
-  ASSERT_TRUE(can_count_state(servers.info()));
   state_counts expected = count_state(servers.info());
   EXPECT_EQ(count_state(servers.info()), expected);
   const ran leak =

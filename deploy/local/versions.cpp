@@ -63,17 +63,21 @@ start_error incomplete(const server_version& which, std::string_view what) {
                   which.name(), what, which.name()));
 }
 
+std::string program_in(const fs::path& root, const server_version& which, std::string_view name) {
+  const std::string own = own_name(which.product, name);
+  for (const fs::path& folder : program_folders(root)) {
+    const std::string program = (folder / own).string();
+    if (access(program.c_str(), X_OK) == 0) return program;
+  }
+  throw incomplete(which, fmt::format("program {}", own));
+}
+
 // The look-ups of `where`, from now on in the folder of that version.
 void look_in(const fs::path& root, const server_version& which, site& where) {
   where.program = [root, which, installed = where.program](std::string_view name,
                                                            std::string_view package) {
     if (std::ranges::count(of_the_system, package) > 0) return installed(name, package);
-    const std::string own = own_name(which.product, name);
-    for (const fs::path& folder : program_folders(root)) {
-      const std::string program = (folder / own).string();
-      if (access(program.c_str(), X_OK) == 0) return program;
-    }
-    throw incomplete(which, fmt::format("program {}", own));
+    return program_in(root, which, name);
   };
   where.needed_file = [root, which](std::string_view path, std::string_view) {
     std::string file = root.string() + std::string(path);
@@ -149,6 +153,13 @@ fs::path servers_folder() {
   const fs::path program = fs::read_symlink("/proc/self/exe", none);
   const fs::path beside = program.parent_path().parent_path().parent_path() / "servers";
   return fs::exists(beside / "lock", none) ? beside : fs::current_path(none) / "build/servers";
+}
+
+std::string program_of(std::string_view topology, std::string_view name, std::string_view package) {
+  const parts wanted(topology);
+  if (wanted.version.empty()) return find_program(name, package);
+  const server_version which{wanted.product, wanted.version};
+  return program_in(servers_folder() / which.name(), which, name);
 }
 
 topology topology_of_version(std::string_view name, const fs::path& servers) {

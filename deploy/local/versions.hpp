@@ -36,6 +36,10 @@ std::vector<std::string> of_kind_under_test(std::vector<std::string> topologies)
 // or of the current folder.
 std::filesystem::path servers_folder();
 
+// The path of a program of the topology's version, or of the system if it names no version. Throws
+// start_error if the program is missing.
+std::string program_of(std::string_view topology, std::string_view name, std::string_view package);
+
 // The topology of that name, with '@', and with programs from `servers`. Throws start_error for one
 // that is unknown or has not been fetched.
 topology topology_of_version(std::string_view name, const std::filesystem::path& servers);

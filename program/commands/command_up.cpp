@@ -57,7 +57,9 @@ command_action up_command(CLI::App& app, const context&) {
   return [g] {
     local::options with;
     if (g->port != 0) with.port = g->port;
-    print(local::registry().up(local_name_of(g->topology), with));
+    const local::cluster_info cluster = local::registry().up(local_name_of(g->topology), with);
+    print(cluster);
+    warn_of_settings(cluster);
     return 0;
   };
 }

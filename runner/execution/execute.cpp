@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "deploy/inject/local_injector.hpp"
-#include "deploy/local/server_settings.hpp"
+#include "deploy/local/effective_settings.hpp"
 #include "drivers/combined.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
@@ -305,7 +305,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   connect_to_user(e, s);
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
-  return run_and_record(e, s, local::setting_facts(where.local_name), clock);
+  return run_and_record(
+      e, s, local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options),
+      clock);
 }
 
 }  // namespace lockmark::cli

@@ -25,7 +25,7 @@ constexpr int later_warmup_divisor = 5;
 
 class recorded_execution {
  public:
-  recorded_execution(const run_request& e, run::setup& s, const description& settings)
+  recorded_execution(const run_request& e, run::setup& s, const local::run_settings& settings)
       : request_(e), setup_(s), settings_(settings) {
     open_folder();
     s.on_interval = [this](const run::interval& i, std::int64_t at_ns) { folder_->add(i, at_ns); };
@@ -134,8 +134,13 @@ class recorded_execution {
     }
   }
 
-  void add_settings(description& servers) const {
-    for (const auto& setting : settings_) {
+  void add_settings(run::result& measured) const {
+    for (const std::string& warning : settings_.warnings) {
+      std::erase(measured.preflight, warning);
+      measured.preflight.push_back(warning);
+    }
+    description& servers = measured.server_is;
+    for (const auto& setting : settings_.facts) {
       std::erase_if(servers, [&](const auto& fact) { return fact.first == setting.first; });
       servers.push_back(setting);
     }
@@ -144,7 +149,7 @@ class recorded_execution {
   // Returns the contents of run.json, even if the file could not be written.
   nlohmann::ordered_json write(run::result& measured) {
     remove_plan();
-    add_settings(measured.server_is);
+    add_settings(measured);
     try {
       return folder_->finish(measured);
     } catch (const run::write_error& e) {
@@ -170,7 +175,7 @@ class recorded_execution {
 
   const run_request& request_;
   run::setup& setup_;
-  const description& settings_;
+  const local::run_settings& settings_;
   std::unique_ptr<run::run_folder> folder_;
   bool begun_ = false;  // the folder contains more than the job
   bool sent_to_gate_ = false;
@@ -187,7 +192,7 @@ std::filesystem::path run_folder_of(const run_request& e, const std::string& run
   return e.runs / name;
 }
 
-executed run_and_record(const run_request& e, run::setup& s, const description& settings,
+executed run_and_record(const run_request& e, run::setup& s, const local::run_settings& settings,
                         const real_clock& clock) {
   return recorded_execution(e, s, settings).run(clock);
 }

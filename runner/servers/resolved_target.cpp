@@ -34,6 +34,7 @@ std::string topology_of(const config::target& t) {
 }
 
 constexpr const char* local_name_variable = "LOCKMARK_GATE_SERVERS";
+constexpr const char* setting_warnings_variable = "LOCKMARK_GATE_WARNINGS";
 
 connection_string::translation parse(const std::string& text) {
   const auto parsed = connection_string::translate(text);
@@ -55,8 +56,10 @@ resolved_target at(const std::string& url, const std::string& topology) {
 }
 
 // PGSSLMODE and the like are meant for the user's own servers.
-resolved_target at_local(const std::string& url, const std::string& topology) {
+resolved_target at_local(const local::cluster_info& cluster, const std::string& topology) {
+  const std::string& url = cluster.target;
   resolved_target p = at(url, topology);
+  p.setting_warnings = warn_of_settings(cluster);
   p.local_name = topology;
   if (p.form.starts_with("postgres") && !local::postgres_variables().empty()) {
     p.url += url.find('?') == url.npos ? "?environment=ignore" : "&environment=ignore";
@@ -70,6 +73,9 @@ resolved_target at_url(const std::string& url) {
   const std::string local_name = inherited == nullptr ? "" : inherited;
   resolved_target p = at(url, local_name);
   p.local_name = local_name;
+  if (const char* const warnings = std::getenv(setting_warnings_variable)) {
+    p.setting_warnings = local::warnings_from_json(warnings);
+  }
   return p;
 }
 
@@ -79,6 +85,11 @@ std::string local_name_in(const connection_string::translation& given) {
 
 }  // namespace
 
+void check_local_name(const std::string& target) {
+  const config::target wanted = parse(target).target;
+  if (wanted.scheme == "local") local::find_topology(local::kind_of(wanted.path));
+}
+
 std::string local_name_of(const std::string& topology) {
   if (local::without_settings(topology) == topology) return topology;
   const auto given = connection_string::translate("local:" + topology);
@@ -86,9 +97,19 @@ std::string local_name_of(const std::string& topology) {
   return local_name_in(*given);
 }
 
+local::setting_warnings warn_of_settings(const local::cluster_info& cluster) {
+  local::setting_warnings all = local::review_settings(cluster);
+  for (const local::setting_warning& warning : all) {
+    fmt::print(stderr, "lockmark: local:{}: {}\n", local::without_settings(cluster.topology),
+               warning.text);
+  }
+  return all;
+}
+
 std::vector<std::string> settings_environment(const resolved_target& where) {
   if (local::settings_in(where.local_name).empty()) return {};
-  return {fmt::format("{}={}", local_name_variable, where.local_name)};
+  return {fmt::format("{}={}", local_name_variable, where.local_name),
+          fmt::format("{}={}", setting_warnings_variable, local::to_json(where.setting_warnings))};
 }
 
 resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs,
@@ -101,7 +122,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
   const bool parts = needs.links || (needs.partition && local::can_partition(wanted.path));
   for (const local::cluster_info& up : local::registry().status()) {
     const bool fits = up.topology == name && !needs.own_servers && !parts;
-    if (fits) return at_local(up.target, name);
+    if (fits) return at_local(up, name);
   }
   with.keeps_data = needs.kept_data;
   if (needs.clock_shim) with.clock_shim = inject::clock_shim_path();
@@ -111,7 +132,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
     inject::put_between(*between, with);
   }
   local::cluster own = local::cluster::start(name, with);
-  resolved_target p = at_local(own.target(), name);
+  resolved_target p = at_local(own.info(), name);
   p.between = std::move(between);
   p.own = std::move(own);
   return p;

@@ -10,6 +10,7 @@
 #include "deploy/inject/local_injector.hpp"
 #include "deploy/inject/server_links.hpp"
 #include "deploy/local/cluster.hpp"
+#include "deploy/local/effective_settings.hpp"
 
 namespace lockmark::cli {
 
@@ -23,6 +24,7 @@ struct resolved_target {
   std::optional<local::cluster> own;  // servers with the lifetime of this target
   // Of local servers, with their settings: "redis?appendonly=yes". Empty for other targets.
   std::string local_name;
+  local::setting_warnings setting_warnings;
 };
 
 // Reads "redis://...", "memory:", ... ; starts the servers of "local:NAME", unless `lockmark up`
@@ -35,8 +37,15 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
 // Throws local::start_error for a server setting that lockmark refuses.
 std::string expected_form(const std::string& target);
 
+// Throws local::start_error if a local: target names no topology. For a target that will not be
+// started, so that a misspelled name is still an error.
+void check_local_name(const std::string& target);
+
 // The local_name of "local:TOPOLOGY", whose settings may be in any order. Throws usage_error.
 std::string local_name_of(const std::string& topology);
+
+// Prints and returns the warnings about the settings of running servers.
+local::setting_warnings warn_of_settings(const local::cluster_info& cluster);
 
 // The variables that tell another lockmark process the settings of the servers at `where.url`.
 std::vector<std::string> settings_environment(const resolved_target& where);

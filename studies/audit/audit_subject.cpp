@@ -70,9 +70,7 @@ void add_servers(resolved_target& where, const config::target& server, audit::su
     s.fail_over = [&own = *where.own] { local::crash_leader(own); };
   }
   // The copy stays valid while another thread restarts a server.
-  if (local::can_count_state(cluster)) {
-    s.count_state = [cluster] { return local::count_state(cluster); };
-  }
+  s.count_state = [cluster] { return local::count_state(cluster); };
   if (server.scheme.find("+sentinel") == std::string::npos &&
       server.scheme.find("+cluster") == std::string::npos) {
     return;

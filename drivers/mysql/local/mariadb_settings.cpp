@@ -1,4 +1,7 @@
 // How a local MariaDB or MySQL takes the user's settings.
+#include <array>
+
+#include "deploy/local/ask.hpp"
 #include "deploy/local/server_settings.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 #include "harness/base/glob.hpp"
@@ -18,6 +21,62 @@ void add_mariadb_setting(server_spec& server, const std::string& name, const std
   }
 }
 
+// A few options set a variable of another name. MariaDB 10 has only the tx_ names.
+std::optional<std::string> read_mariadb_setting(const cluster_info& cluster,
+                                                const std::string& name) {
+  const std::string variable = normalized_setting(name);
+  std::string alias = variable == "default_time_zone" ? "time_zone" : variable;
+  if (alias.starts_with("transaction_")) alias.replace(0, alias.find('_'), "tx");
+  const std::string reply = ask_mariadb(
+      cluster, cluster.servers.front(),
+      "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('" + variable + "', '" + alias + "')");
+  const std::size_t tab = reply.find('\t');
+  if (tab == std::string::npos) return std::nullopt;
+  return reply.substr(tab + 1, reply.find('\n', tab) - tab - 1);
+}
+
+constexpr auto mariadb_units =
+    std::to_array<setting_unit>({{"k", 0x1p10}, {"m", 0x1p20}, {"g", 0x1p30}, {"t", 0x1p40}});
+
+constexpr auto mariadb_dependencies = std::to_array<setting_dependency>({
+    {"sync_binlog binlog_*commit* binlog_expire_* expire_logs_days max_binlog_size log_*_updates",
+     "log_bin"},
+    {"binlog_commit_wait_usec", "binlog_commit_wait_count"},
+    {"binlog_group_commit_sync_no_delay_count", "binlog_group_commit_sync_delay"},
+    {"rpl_semi_sync_master_*", "rpl_semi_sync_master_enabled"},
+    {"thread_pool_*", "thread_handling", "one-thread-per-connection no-threads"},
+    {"thread_cache_size", "thread_handling", "pool-of-threads"},
+    {"innodb_print_all_deadlocks innodb_deadlock_report", "innodb_deadlock_detect"},
+    {"log_queries_not_using_indexes log_slow_*_statements log_slow_verbosity", "slow_query_log"},
+    {"query_cache_*", "query_cache_type"},
+    {"performance_schema_*", "performance_schema"},
+    {"wsrep_*", "wsrep_on"},
+});
+
+constexpr std::string_view autocommit_locks =
+    "mysql/get_lock mysql/unique_key* mysql/shedlock mysql/optimistic*";
+
+// Keep these in step with connection/settings.cpp.
+constexpr auto mariadb_overrides = std::to_array<session_override>({
+    {"autocommit", "OFF", "mysql/for_update"},
+    {"autocommit", "ON", autocommit_locks},
+    {"innodb_lock_wait_timeout", "100000000", "mysql/for_update"},
+    {"innodb_lock_wait_timeout", "50", autocommit_locks},
+    {"lock_wait_timeout", "86400", "mysql/*"},
+    {"wait_timeout", "at least 28800", "mysql/*"},
+    {"max_statement_time max_execution_time", "0 or the job's wait", "mysql/*"},
+    {"idle_*transaction_timeout", "0", "mysql/*"},
+    {"completion_type", "NO_CHAIN", "mysql/*"},
+    {"sql_mode", "STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION", "mysql/*"},
+    {"sql_safe_updates transaction_read_only innodb_snapshot_isolation", "OFF", "mysql/*"},
+    {"max_join_size", "no limit", "mysql/*"},
+    {"default_storage_engine", "InnoDB", "mysql/*"},
+    {"default_time_zone", "+00:00", "mysql/*"},
+});
+
+constexpr std::array mariadb_options{
+    option_override{"transaction_isolation", "isolation", "mysql/*"}};
+
 }  // namespace
 
 // The globs also cover the abbreviations and prefixes that the server accepts, such as --bind and
@@ -33,6 +92,12 @@ const setting_rules mariadb_setting_rules{
     .warnings =
         "adjusted to|wasn't recognized|was not recognized|does nothing|option prefix|ignoring|"
         "ignored|changed limits",
-    .apply = add_mariadb_setting};
+    .apply = add_mariadb_setting,
+    .read = read_mariadb_setting,
+    .units = mariadb_units,
+    .need_replicas = "rpl_* slave_parallel_* replica_* relay_log* sync_relay_*",
+    .dependencies = mariadb_dependencies,
+    .overrides = mariadb_overrides,
+    .options = mariadb_options};
 
 }  // namespace lockmark::local

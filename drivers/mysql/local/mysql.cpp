@@ -18,7 +18,9 @@ plan single_mysql(site& where) {
   const json settings{
       {"folder", folder.string()}, {"port", server.port}, {"is_root", geteuid() == 0}};
 
-  server.files.push_back({folder / "accounts.sql", account.sql()});
+  // MySQL counts deadlocks only in INNODB_METRICS, which needs the PROCESS privilege.
+  server.files.push_back({folder / "accounts.sql",
+                          account.sql() + "GRANT PROCESS ON *.* TO 'lockmark'@'127.0.0.1';\n"});
   const std::string mysqld = where.program("mysqld", "mysql-server-core");
   command install{"create the data directory of mysql", {mysqld}};
   add_words(install.argv, "mysql_install", settings);

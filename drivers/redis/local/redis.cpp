@@ -19,15 +19,6 @@ std::optional<bool> redis_leads(const cluster_info&, const server_info& server) 
   return said.find("role:master") != said.npos;
 }
 
-// The target is "SCHEME://USER:PASSWORD@HOST" if the server needs a login.
-std::string redis_login(const std::string& url) {
-  if (!url.starts_with("rediss://")) return {};
-  const auto user = url.find("//") + 2;
-  std::string login = url.substr(user, url.find('@') - user);
-  std::ranges::replace(login, ':', ' ');
-  return fmt::format("AUTH {}\r\n", login);
-}
-
 // The script skips the keys of a replica, because several masters may have data.
 void count_redis(server_counter& counter) {
   const std::string script = filled("redis_counts", json::object());
@@ -41,6 +32,15 @@ void count_redis(server_counter& counter) {
 }
 
 }  // namespace
+
+// The target is "SCHEME://USER:PASSWORD@HOST" if the server needs a login.
+std::string redis_login(const std::string& url) {
+  if (!url.starts_with("rediss://")) return {};
+  const auto user = url.find("//") + 2;
+  std::string login = url.substr(user, url.find('@') - user);
+  std::ranges::replace(login, ':', ' ');
+  return fmt::format("AUTH {}\r\n", login);
+}
 
 server_spec redis_server(site& where, const std::string& name) {
   server_spec server;

@@ -17,6 +17,9 @@ server_spec redis_server(site& where, const std::string& name);
 // A configuration file, which precedes the settings in `argv`.
 void give_configuration(server_spec& server, const site& where, const std::string& text);
 
+// The AUTH command for a local target, or nothing if it needs none.
+std::string redis_login(const std::string& url);
+
 // redis-cli, as a step of a plan.
 command redis_command(site& where, std::string purpose, int port, std::vector<std::string> words);
 

@@ -2,6 +2,8 @@
 // values without a message, so only the keys listed here are accepted.
 #include <fmt/format.h>
 
+#include <array>
+
 #include "deploy/local/server_settings.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/zookeeper/local/zookeeper.hpp"
@@ -54,12 +56,26 @@ std::string_view zookeeper_durability(const server_settings& settings) {
   return found_in(settings, "forceSync") == "no" ? "as the kernel writes" : "";
 }
 
+// The server reports few of the accepted keys, and it raises only these two to a minimum.
+std::optional<std::string> read_zookeeper_setting(const cluster_info& cluster,
+                                                  const std::string& name) {
+  const std::map<std::string, std::uint32_t> minimums{{"snapCount", 2}, {"commitLogCount", 500}};
+  const std::string given = found_in(settings_in(cluster.topology), name);
+  const auto number = whole_number<std::uint32_t>(given);
+  return number ? std::to_string(std::max(*number, found_in(minimums, name))) : given;
+}
+
+constexpr std::array zookeeper_dependencies{
+    setting_dependency{"maxwritequeuepolltime", "flushDelay"}};
+
 }  // namespace
 
 const setting_rules zookeeper_setting_rules{
     .reserved = "*port *portaddress *dir server.* admin.* ssl.* 4lw.* dynamicconfigfile",
     .apply = add_zookeeper_setting,
     .problem = zookeeper_problem,
-    .durability = zookeeper_durability};
+    .durability = zookeeper_durability,
+    .read = read_zookeeper_setting,
+    .dependencies = zookeeper_dependencies};
 
 }  // namespace lockmark::local
