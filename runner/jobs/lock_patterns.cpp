@@ -40,4 +40,9 @@ void warn_of_unused_locks(const command_options& given, const std::set<std::stri
   }
 }
 
+void warn_of_unused_target(const std::string& name, const std::string& reason) {
+  print_message(
+      fmt::format("lockmark: the target {} is not tested, because {}", printable(name), reason));
+}
+
 }  // namespace lockmark::cli

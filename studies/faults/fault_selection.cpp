@@ -8,12 +8,14 @@
 
 #include "deploy/inject/fault_needs.hpp"
 #include "deploy/local/topology.hpp"
+#include "deploy/local/versions.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
 #include "runner/clients/client_features.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/jobs/lock_patterns.hpp"
 #include "runner/servers/any_server.hpp"
 #include "workloads/fault_catalogue.hpp"
 
@@ -31,8 +33,17 @@ struct fault_target {
   std::string name;
   std::string target;
   std::string topology;  // as scenarios and locks name it
+  std::string label{};
 
   bool is_local() const { return target.starts_with("local:"); }
+
+  // A local target also matches by its own name, with or without the version.
+  bool matches(const std::string& globs) const {
+    const auto matches_up_to = [&](const char* ends) {
+      return is_local() && matches_any(globs, name.substr(0, name.find_first_of(ends)));
+    };
+    return matches_any(globs, topology) || matches_up_to("?") || matches_up_to("@?");
+  }
 };
 
 std::vector<fault_target> fault_targets(const fault_request& wanted) {
@@ -41,14 +52,16 @@ std::vector<fault_target> fault_targets(const fault_request& wanted) {
     const std::string target = target_for(given, has_only_own_clients(wanted));
     fault_target t{config::redacted_argument(target), target, expected_form(target)};
     if (t.is_local()) t.name = local_name_of(target.substr(target.find(':') + 1));
-    if (t.is_local()) t.topology = t.name.substr(0, t.name.find_first_of("@?"));
+    if (t.is_local()) t.topology = local::kind_of(t.name);
     all.push_back(std::move(t));
+  }
+  for (fault_target& t : all) {
+    const bool is_ambiguous = std::ranges::count(all, t.topology, &fault_target::topology) > 1;
+    if (is_ambiguous && !t.is_local()) t.label = t.name;
   }
   for (const local::topology& t : local::topologies()) {
     if (wanted.targets.empty()) all.push_back({t.name, "local:" + t.name, t.name});
   }
-  std::erase_if(all,
-                [&](const fault_target& t) { return !matches_any(wanted.topologies, t.topology); });
   return all;
 }
 
@@ -89,7 +102,10 @@ class fault_selector {
       : wanted_(wanted), subjects_(fault_subjects(known, wanted)) {}
 
   fault_selection select() {
-    const std::vector<fault_target> targets = fault_targets(wanted_);
+    const std::vector<fault_target> all = fault_targets(wanted_);
+    std::vector<fault_target> targets = all;
+    std::erase_if(targets,
+                  [this](const fault_target& t) { return !t.matches(wanted_.topologies); });
     for (const workloads::scenario& s : workloads::fault_catalogue()) {
       if (!is_wanted(s)) continue;
       const job_template job(fmt::format("faults/{}", s.name));
@@ -117,10 +133,28 @@ class fault_selector {
     for (const fault_subject& subject : subjects_) {
       if (backend_of(subject.lock->name) == "exec") add_skips(subject);
     }
+    for (const fault_target& t : all) {
+      if (!wanted_.targets.empty()) report_if_unused(t);
+    }
     return found_;
   }
 
  private:
+  void report_if_unused(const fault_target& t) {
+    if (std::ranges::count(found_.trials, t.target, &fault_trial::target) > 0) return;
+    check_local_name(t.target);
+    if (found_.trials.empty()) return;  // the command is refused
+    std::string reason = "it fits none of these locks and scenarios";
+    if (unreachable_.contains(t.name)) reason = "the client could not connect to it";
+    if (!t.matches(wanted_.topologies)) reason = "--topologies excludes it";
+    if (unsafe_.contains(t.name)) {
+      reason = "these scenarios need a local: target";
+    } else {
+      found_.skipped.push_back(fmt::format("{}: every scenario: {}", t.name, reason));
+    }
+    warn_of_unused_target(t.name, reason);
+  }
+
   bool is_wanted(const workloads::scenario& s) const {
     return std::ranges::any_of(wanted_.scenarios, [&s](const std::string& name) {
       return name == "all" || matches_any(name, s.name);
@@ -132,7 +166,10 @@ class fault_selector {
     const lock_kind& lock = *subject.lock;
     if (!matches_any(s.locks, lock.name) || !runs_on(lock, t.topology)) return;
     const std::optional<features> has = features_on(subject, t);
-    if (!has) return;
+    if (!has) {
+      unreachable_.insert(t.name);
+      return;
+    }
     if (!workloads::concerns(s, lock.name, *has)) {
       lacking_[{subject.name, s.name}] = s.with.without(*has);
       return;
@@ -146,7 +183,8 @@ class fault_selector {
       changes.repetition = i;
       found_.trials.push_back({{row, i, std::string(s.name), job.resolve(wanted_, changes)},
                                t.target,
-                               std::string(s.query)});
+                               std::string(s.query),
+                               t.label});
     }
   }
 
@@ -200,6 +238,7 @@ class fault_selector {
   std::set<subject_and_scenario> chosen_;
   std::map<subject_and_scenario, features> lacking_;
   std::map<std::string, std::set<std::string>> unsafe_;  // the scenarios that each target skips
+  std::set<std::string> unreachable_;                    // targets on which a handshake failed
   // By subject and server.
   std::map<std::pair<std::string, std::string>, std::optional<features>> declared_;
   std::exception_ptr refusal_;  // the first failed handshake

@@ -21,6 +21,7 @@ struct fault_trial {
   planned_run plan;
   std::string target;
   std::string query;  // added to the target's URL, such as "writers=all"
+  std::string label;  // replaces the topology's name if several targets share it
 };
 
 struct fault_selection {

@@ -124,6 +124,7 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
     if (runner::is_interrupted()) break;
     auto run = runs.resumed(t.plan);
     const bool is_new = !run;
+    if (is_new && !t.label.empty()) runs.servers(t.target, {}).topology = t.label;
     if (is_new) run = runs.run_isolated(t.plan, t.target, t.query);
     progress.count_run(is_new && run);
     if (!run) continue;

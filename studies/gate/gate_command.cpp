@@ -18,6 +18,7 @@
 #include "harness/result/result_json.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/jobs/limits.hpp"
+#include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/saving/junit_names.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
@@ -241,6 +242,10 @@ gate_plan plan_of(gate_options& g) {
   read_sides();
   plan.has_short_blocks = suits_short_blocks(g, plan);
   if (plan.has_short_blocks) read_sides();
+  if (!g.target().empty() && plan.candidate.target != g.target() &&
+      (plan.baseline.target != g.target() || !g.against.empty())) {
+    warn_of_unused_target(config::redacted_argument(g.target()), "on= replaces it on every side");
+  }
   add_cooldown(plan);
   choose_processes(g, plan);
   const config::job job = plan.job.resolve({}, {.defaults = plan.candidate.set});

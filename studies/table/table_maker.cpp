@@ -132,6 +132,10 @@ void table_maker::plan() {
     const std::string form = expected_form(t.target);
     const bool is_unused = lines_on(context_.known, given_, form).empty();
     if (is_unused && form == any_server_form && given_.targets_file.empty()) refuse_any_server();
+    if (is_unused && (!given_.targets.empty() || !given_.targets_file.empty())) {
+      check_local_name(t.target);
+      warn_of_unused_target(t.name, "it fits none of these locks and scenarios");
+    }
     return is_unused;
   });
   if (targets_.empty()) {
