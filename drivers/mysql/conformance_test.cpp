@@ -4,7 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <iostream>
+
 #include "deploy/local/cluster.hpp"
+#include "deploy/local/shell.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/route.hpp"
@@ -62,7 +65,7 @@ void add_all(const std::string& topology, const std::string& target) {
   for (const lock_kind& kind : kinds()) {
     const conformance::subject s = subject_of(kind, target);
     conformance::add(s);
-    if (topology != "mysql") continue;
+    if (local::kind_of(topology) != "mysql") continue;
     conformance::add_variants(s);
     if (kind.name == "mysql/for_update") {
       conformance::add(polling(s, "nowait"));
@@ -84,6 +87,12 @@ void add_all(const std::string& topology, const std::string& target) {
 
 int main(int argc, char** argv) {
   const std::string topology = LOCKMARK_TOPOLOGY;
+  if (topology.find('@') != std::string::npos) {
+    const auto install =
+        lockmark::local::run_shell("deploy/servers " + topology, std::chrono::minutes{10});
+    std::cerr << install.output << '\n';
+    if (install.status != 0) return 1;
+  }
   const auto servers =
       lockmark::local::cluster::start(lockmark::local::of_version_under_test(topology));
   return lockmark::conformance::run_tests(

@@ -36,11 +36,12 @@ def folder_of(servers, name):
 
 
 def sql(servers, name, statement):
-    """Runs a statement as the superuser of a MariaDB or PostgreSQL server."""
+    """Runs a statement as the superuser of a MariaDB, MySQL or PostgreSQL server."""
     folder = folder_of(servers, name)
     if servers.url.startswith("mysql"):
         return output_of("mariadb", "--no-defaults", "--user=root", "--skip-column-names",
-                         f"--socket={folder}/data/mariadb.sock", "--execute", statement)
+                         f"--socket={folder}/data/{name.split('-')[0]}.sock",
+                         "--execute", statement)
     return output_of("psql", "-XAtq", "-h", "127.0.0.1", "-p", servers.ports[name], "-U",
                      "postgres", "-d", "lockmark", "-c", statement,
                      env={"PGPASSFILE": str(folder / "logins")})

@@ -19,6 +19,11 @@ std::string value_of(const variables& all, std::string_view name);
 // 0 if the variable is missing or not a whole number.
 std::uint64_t number_of(const variables& all, std::string_view name);
 
+// MySQL has no status variable for deadlocks. This needs the PROCESS privilege.
+inline constexpr const char* deadlocks_query =
+    "SELECT `COUNT` FROM information_schema.INNODB_METRICS "
+    "WHERE NAME='lock_deadlocks' AND STATUS='enabled'";
+
 class inspector {
  public:
   // `way` must outlive this.

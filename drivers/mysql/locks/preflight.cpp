@@ -24,7 +24,8 @@ constexpr std::string_view variables_query =
 
 constexpr std::string_view status_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected','wsrep_cluster_size',"
-    "'Rpl_semi_sync_master_status','Rpl_semi_sync_source_status')";
+    "'Rpl_semi_sync_master_status','Rpl_semi_sync_source_status','Innodb_row_lock_waits',"
+    "'Innodb_deadlocks')";
 
 constexpr std::string_view account_connections_query =
     "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID<>CONNECTION_ID() AND "
@@ -221,6 +222,11 @@ task<bool> check_limits(run_check& now, inspector& server, const table& rows, ti
   if (now.said.empty()) now.unchecked("timeouts and connection limits", "SHOW VARIABLES");
   variables status = co_await server.show(std::string{status_query}, deadline);
   if (status.empty()) now.unchecked("open connections and replication", "SHOW GLOBAL STATUS");
+  if (rows.exists() && status.contains("Innodb_row_lock_waits") &&
+      !status.contains("Innodb_deadlocks")) {
+    const answer metric = co_await server.query(deadlocks_query, deadline);
+    if (metric.empty()) now.unchecked("for deadlocks", "INNODB_METRICS with GRANT PROCESS");
+  }
   now.said.merge(status);
   answer open;
   if (now.number("max_user_connections") > 0) {

@@ -23,7 +23,9 @@ constexpr std::string_view settings_query =
     "'innodb_rollback_on_timeout','innodb_deadlock_detect','innodb_buffer_pool_size',"
     "'max_connections','thread_handling','wait_timeout','wsrep_on','wsrep_provider_version',"
     "'rpl_semi_sync_master_enabled','rpl_semi_sync_master_timeout',"
-    "'rpl_semi_sync_master_wait_point')";
+    "'rpl_semi_sync_master_wait_point','rpl_semi_sync_master_wait_for_slave_count',"
+    "'rpl_semi_sync_source_enabled','rpl_semi_sync_source_timeout',"
+    "'rpl_semi_sync_source_wait_point','rpl_semi_sync_source_wait_for_replica_count')";
 
 constexpr std::string_view counters_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Questions','Com_select','Com_update','Com_commit',"
@@ -153,6 +155,10 @@ task<server_counters> table_driver::counters(loop& l, time_point deadline) {
   const variables status = co_await server.show(std::string{counters_query}, deadline);
   for (const auto& [name, value] : status) {
     if (const auto total = whole_number(value)) totals[counter_name(name)] = *total;
+  }
+  if (status.contains("Innodb_row_lock_waits") && !status.contains("Innodb_deadlocks")) {
+    const answer metric = co_await server.query(deadlocks_query, deadline);
+    if (const auto total = whole_number(metric.scalar())) totals["innodb_deadlocks"] = *total;
   }
   co_return totals;
 }
