@@ -46,7 +46,9 @@ class Measuring(Case):
         service = run["quantiles"]["service"]
         times = [service["mean_ns"], *(q["value_ns"] or 0 for q in service["quantiles"])]
         longest = run["fairness"]["longest_wait_ns"]
-        self.assertEqual(nanoseconds(service["max_ns"]), longest)
+        # The longest wait of an agent is converted to the coordinator's clock.
+        self.assertAlmostEqual(nanoseconds(service["max_ns"]), longest,
+                               delta=MS if run["hosts"] else 0)
         self.assertLessEqual(max(map(nanoseconds, times)), 1.001 * longest)
         return run, done
 
@@ -60,7 +62,7 @@ class Measuring(Case):
     def check_refusals(self, *arguments):
         run, done = self.measure(*REFUSING, *arguments, "--require", "p50<5s")
         self.assertEqual(done.returncode, 1, done.text)
-        self.assertRegex(done.text, r"p50 was among refused attempts \(grants: p50 \d")
+        self.assertRegex(done.text, r"p50 was among refused attempts \(grants: p50 (<= )?\d")
         self.assertIn("highest client p99 refused", done.text)
         response = run["quantiles"]["response"]
         self.assertEqual(response["of_failures"]["count"], response["not_granted"])
@@ -94,12 +96,14 @@ class Quick(Measuring):
         self.check_refusals("--on", "local:redis", "--set", "participants=2")
 
     def test_refusing_quickly_wins_no_table(self):
-        rows, done = self.table("--locks", "memory/lock,memory/try_lock", "--scenarios", *REFUSING)
-        self.assertIn("p50_ns", rows["memory/try_lock"]["refused_metrics"].split())
-        self.assertEqual(rows["memory/lock"]["refused_metrics"], "")
-        self.assertLess(*(int(rows[f"memory/{n}"]["granted_p50_ns"]) for n in ("try_lock", "lock")))
-        self.assertRegex(done.text, r"Grants only, memory/try_lock: p50 \d")
-        self.assertNotRegex(done.text, r"Lowest p\d+[^.]*try_lock")
+        rows, done = self.table("--locks", "redis/lua,redis/redisson_fair",
+                                "--scenarios", *REFUSING)
+        refuses, waits = rows["redis/lua"], rows["redis/redisson_fair"]
+        self.assertIn("p50_ns", refuses["refused_metrics"].split())
+        self.assertEqual(waits["refused_metrics"], "")
+        self.assertLess(int(refuses["granted_p50_ns"]), int(waits["granted_p50_ns"]))
+        self.assertRegex(done.text, r"Grants only, redis/lua: p50 (<= )?\d")
+        self.assertNotRegex(done.text, r"Lowest p\d+[^.]*redis/lua")
 
     def test_each_failure_of_a_mix_has_its_own_time(self):
         (self.path / "mix.yaml").write_text(MIX)

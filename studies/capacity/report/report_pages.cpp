@@ -54,6 +54,12 @@ void add_model_columns(sheet_table& to) {
   to.columns.push_back({"", "run", false});
 }
 
+std::string percentile_cell(const json& quantile) {
+  const json& value = look(quantile, {"value"});
+  return is_true(look(value, {"refused"})) ? as_quantile_time(value)
+                                           : with_interval(quantile, as_quantile_time);
+}
+
 void add_model_cells(const json& model, cell_list& to) {
   const json& measured = look(model, {"measured_quantile"});
   to.push_back({as_rate_with_unit(look(model, {"rate_per_s"}))});
@@ -63,7 +69,7 @@ void add_model_cells(const json& model, cell_list& to) {
   to.push_back({as_error(look(model, {"mean_error"}))});
   to.push_back({quantile_name(real_of(look(measured, {"q"}))) + " " +
                 as_time(look(model, {"predicted_quantile_s"}))});
-  to.push_back({with_interval(measured, as_quantile_time)});
+  to.push_back({percentile_cell(measured)});
   to.push_back({as_error(look(model, {"quantile_error"}))});
   to.push_back({text_at(model, "run")});
 }
@@ -211,7 +217,7 @@ class study_page {
       cells.push_back({report::shown(look(step, {"phase"}), "-")});
       for (std::size_t i = 0; i < objectives_.size(); ++i) {
         const json& quantile = element_at(look(step, {"quantiles_of_last_run"}), i);
-        cells.push_back({with_interval(quantile, as_quantile_time)});
+        cells.push_back({percentile_cell(quantile)});
         cells.push_back(
             {with_interval(element_at(look(step, {"late"}), i), as_late_share, "share")});
       }
@@ -316,7 +322,7 @@ void add_curve(const json& study, report::sheet& to) {
   chart.series = {objective_series(study, study), median_series(study)};
   if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
   if (chart.series[0].points.empty()) {
-    chart.title += fmt::format(" (too few attempts for {})", chart.series[0].name);
+    chart.title += fmt::format(" (too few grants for {})", chart.series[0].name);
     chart.limit.reset();  // the median would seem to meet it
   }
   if (chart.series[0].name == chart.series[1].name) chart.series.pop_back();
@@ -325,7 +331,7 @@ void add_curve(const json& study, report::sheet& to) {
   section.add_chart(std::move(chart));
   if (to.made_for != medium::html) return;
   section.add(
-      {"Each point is the slowest step at its rate. A step with too few attempts for a percentile "
+      {"Each point is the slowest step at its rate. A step with too few grants for a percentile "
        "has no point. Rates count as overloaded above the 95 % interval of the lock's limit.",
        text_role::note});
 }

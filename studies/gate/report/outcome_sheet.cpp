@@ -79,13 +79,14 @@ std::string within_four_lines(const std::string& text) {
   return parts.size() == 1 ? text : parts.front() + " ... (see --verbose)";
 }
 
-// The table shows the other metrics that are worse, but not the other kinds of reasons.
+// The table shows the other metrics that are worse, but neither the other kinds of reasons nor the
+// latency of the grants behind "not granted".
 void add_brief_remarks(const outcome& o, const std::string& cause, report::sheet& to) {
   constexpr std::size_t most_remarks = 3;
   std::vector<std::string> remarks = shown_reasons(o);
   std::erase_if(remarks, [&o](const std::string& reason) {
     const auto is_its_reason = [&](const finding& f) {
-      return !f.why.empty() && reason.ends_with(f.why);
+      return !f.why.empty() && !f.candidate_not_granted && reason.ends_with(f.why);
     };
     return std::ranges::any_of(o.found.metrics, is_its_reason);
   });
