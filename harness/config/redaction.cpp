@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <optional>
 
@@ -40,6 +39,25 @@ bool is_public_option(std::string_view name, std::string_view value) {
   return name.starts_with("options.") && !is_secret_option(name, value);
 }
 
+// The key without the name of an operation or a metric. Those names, such as refresh_token, say
+// nothing about the value: "operations.NAME.hold=5ms", "NAME.p99=5%" and "NAME.tps>=100".
+std::string_view setting_in(std::string_view key) {
+  if (key.starts_with("options.")) return key;
+  if (key.ends_with('<') || key.ends_with('>')) return {};
+  const bool is_tolerance = key.ends_with("p50") || key.ends_with("p99") || key.ends_with("rate");
+  return is_tolerance || key.starts_with("operations.") ? key.substr(key.rfind('.') + 1) : key;
+}
+
+// Whether a list of settings may have a fault's command, as opposed to "operations.undo.hold=1ms".
+bool mentions_a_command(std::string_view text) {
+  for (const std::string_view sign : {".command", ".undo"}) {
+    for (auto at = text.find(sign); at != text.npos; at = text.find(sign, at + 1)) {
+      if (!text.substr(0, at).ends_with("operations")) return true;
+    }
+  }
+  return false;
+}
+
 // A client such as "name@3.45.1". After the '@' of a login, only an IPv4 address looks similar.
 bool is_name_with_version(std::string_view value) {
   const std::string_view version = cut_at(value, '@').value_or("");
@@ -50,16 +68,16 @@ bool is_name_with_version(std::string_view value) {
 
 std::string redacted_value(std::string_view name, std::string_view value) {
   if (names_a_command(name)) return shown_command(value);
-  if (names_a_secret(name) && !is_public_option(name, value)) return std::string(hidden);
+  if (names_a_secret(setting_in(name)) && !is_public_option(name, value))
+    return std::string(hidden);
   if (has_file(value) || is_name_with_version(value)) return std::string(value);
   if (const auto target = target_in(value)) return target->redacted();
   // Text that is neither a target nor a plain value may contain a target or a command.
-  constexpr std::array<std::string_view, 4> signs{"://", "@", ".command", ".undo"};
   const auto has = [value](std::string_view sign) { return value.find(sign) != value.npos; };
-  const bool doubtful =
-      std::ranges::any_of(signs, has) || std::ranges::any_of(schemes(), [&](const scheme& s) {
-        return s.form == target_form::command && has(fmt::format("{}:", s.name));
-      });
+  const bool doubtful = has("://") || has("@") || mentions_a_command(value) ||
+                        std::ranges::any_of(schemes(), [&](const scheme& s) {
+                          return s.form == target_form::command && has(fmt::format("{}:", s.name));
+                        });
   return doubtful ? std::string(hidden) : without_credentials(value);
 }
 
@@ -138,8 +156,8 @@ std::vector<std::string> redacted_arguments(const std::vector<std::string>& word
     const std::string name = word.substr(0, word.find('='));
     const bool is_name =
         (name != word || word.starts_with("--")) && name.find_first_of(".:/") == name.npos;
-    hiding = hiding || (is_name && names_a_secret(name)) || word == "password" || word == "-p" ||
-             word == "-a";
+    hiding = hiding || (is_name && names_a_secret(setting_in(name))) || word == "password" ||
+             word == "-p" || word == "-a";
   }
   return shown;
 }

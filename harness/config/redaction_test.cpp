@@ -84,6 +84,20 @@ TEST(redaction, words_of_a_command_line) {
   for (const auto& [word, shown] : cases) EXPECT_EQ(redacted_argument(word), shown) << word;
 }
 
+TEST(redaction, the_name_of_an_operation_is_not_a_secret) {
+  const std::vector<std::string> words{"operations.refresh_token.hold=1ms,2ms",
+                                       "--set=operations.reset_password.weight=2",
+                                       "hold=1ms operations.undo.hold=2ms",
+                                       "refresh_token.p99<=5ms",
+                                       "stale_tokens>=1",
+                                       "--tolerate=bypass.success_rate=5%"};
+  EXPECT_EQ(redacted_arguments(words), words);
+  for (const char* word : {"operations.pay.password=hunter2", "options.secret.rate=hunter2",
+                           "app.secret.key=hunter2", "operations.token.hold=1ms pwd=hunter2"}) {
+    EXPECT_THAT(redacted_argument(word), Not(HasSubstr("hunter2")));
+  }
+}
+
 TEST(redaction, a_password_in_several_words) {
   using words = std::vector<std::string>;
   EXPECT_EQ(redacted_arguments({"password=a", "b", "--lock", "x", "--password", "c"}),
