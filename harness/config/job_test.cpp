@@ -138,7 +138,7 @@ TEST(job, says_what_is_wrong_in_a_file) {
       {"options: &a {again: *a}\n", "j.yaml:1: options.again.again.again: is nested too deeply"},
       {"? [a]\n: 1\n", "j.yaml:1: expected a key, not a list or a group"},
       {"\"wa\\nit\": 1s\n",
-       "j.yaml:1: expected a key of letters, digits, '_', '-' and '.', not 'wa?it'"},
+       "j.yaml:1: expected a key of ASCII letters, digits, '_', '-' and '.', not 'wa?it'"},
       {"- wait: 1s\n", "j.yaml:1: expected lines of the form KEY: VALUE"},
       {"just words\n", "j.yaml:1: expected lines of the form KEY: VALUE"},
       {"seed: 1\n---\nseed: 2\n",
@@ -228,7 +228,7 @@ TEST(job, says_what_is_wrong_with_set) {
             "--set lease: expected a duration from 1ms to 24h, not '1us'");
   EXPECT_EQ(set_error_of("lease"), "--set: expected KEY=VALUE, not 'lease'");
   EXPECT_EQ(set_error_of("le ase=5s"),
-            "--set: expected a key of letters, digits, '_', '-' and '.', not 'le ase'");
+            "--set: expected a key of ASCII letters, digits, '_', '-' and '.', not 'le ase'");
   EXPECT_EQ(set_error_of("=5"), "--set: expected KEY=VALUE, not '=5'");
   EXPECT_EQ(set_error_of("load=5"),
             "--set load: expected a group of keys (load.loop, load.instances, load.clients, "

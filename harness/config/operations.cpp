@@ -8,11 +8,10 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/load_limits.hpp"
+#include "harness/config/operation_name.hpp"
 
 namespace lockmark::config {
 namespace {
-
-constexpr std::size_t longest_operation_name = 32;
 
 const option_table<operation>& operation_keys() {
   using namespace std::chrono_literals;
@@ -38,15 +37,6 @@ operation inherited_from(const job& j, std::string name) {
           .wait = j.wait};
 }
 
-bool is_operation_name(std::string_view name) {
-  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  const auto is_allowed = [&](char c) {
-    return is_letter(c) || (c >= '0' && c <= '9') || c == '_' || c == '-';
-  };
-  return !name.empty() && name.size() <= longest_operation_name && is_letter(name.front()) &&
-         std::ranges::all_of(name, is_allowed);
-}
-
 std::string unknown_operation(const job& j, const std::string& name) {
   std::vector<std::string> known;
   for (const auto& [key, text] : j.operations) {
@@ -61,10 +51,14 @@ std::optional<problem> read_setting(const job& j, const std::string& key, const 
                                     std::vector<operation>& all) {
   const std::size_t dot = key.find('.');
   const std::string name = key.substr(0, dot);
-  if (dot == std::string::npos || !is_operation_name(name)) {
+  // In "order.create.hold", the name has a dot if it has a weight. Otherwise the setting has one.
+  const std::string dotted = key.substr(0, key.rfind('.'));
+  const bool has_weight = j.operations.contains(dotted + ".weight");
+  if (auto wrong = operation_name_problem(has_weight ? dotted : name)) return wrong;
+  if (dot == std::string::npos) {
     return problem{
-        "expected a name that starts with a letter, and its settings, such as operations: "
-        "{checkout: {weight: 9, hold: 5ms}}"};
+        "expected the operation's settings, such as operations: {checkout: {weight: 9, hold: "
+        "5ms}}"};
   }
   if (!j.operations.contains(name + ".weight")) return problem{unknown_operation(j, name)};
   if (all.empty() || all.back().name != name) all.push_back(inherited_from(j, name));

@@ -59,8 +59,7 @@ TEST(operations, that_cannot_run_are_refused_with_their_place) {
       {{"operations.pay.weight=0"}, "operations.pay.weight: must be above 0"},
       {{"operations.pay.weight=-1"}, "operations.pay.weight: "},
       {{"operations.pay.hodl=1ms"}, "the nearest known key is hold"},
-      {{"operations.1.weight=1"}, "expected a name that starts with a letter"},
-      {{"operations.pay=1"}, "expected a name that starts with a letter"},
+      {{"operations.pay=1"}, "expected the operation's settings"},
       {{"keys=uniform(3)"},
        "job.yaml:7: operations.batch.keys_per_attempt: an attempt cannot take 4"},
       {{"keys=own"}, "cannot take 4 different keys"},
@@ -70,6 +69,21 @@ TEST(operations, that_cannot_run_are_refused_with_their_place) {
       {{"trace.file=a.csv"}, "cannot be combined with a trace"},
       {{"work=same_pool"}, "work: needs a connection pool"}};
   for (const auto& [set, text] : cases) EXPECT_THAT(error_of_mix(set), HasSubstr(text));
+}
+
+TEST(operations, with_an_invalid_name_are_refused_with_the_rule) {
+  const std::vector<std::string> names{"order.create", "pay.now", "下单",
+                                       "a b",          "1st",     std::string(33, 'a')};
+  for (const std::string& name : names) {
+    const auto states_rule = HasSubstr(
+        "at most 32 ASCII letters, digits, '_' and '-' that starts with a letter, not '" + name);
+    EXPECT_THAT(error_of_mix({"operations." + name + ".weight=1"}), states_rule);
+    const std::string yaml =
+        "stop: {duration: 1s}\noperations: {" + name + ": {weight: 1, hold: 1ms}}";
+    EXPECT_THAT([&] { parse_job(yaml, "job.yaml"); },
+                testing::ThrowsMessage<config_error>(states_rule));
+  }
+  EXPECT_EQ(error_of_mix({"operations." + std::string(32, 'a') + ".weight=1"}), "no error");
 }
 
 TEST(bursts, replace_the_warmup_and_the_stop_conditions) {

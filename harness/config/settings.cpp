@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "harness/config/operation_name.hpp"
 #include "harness/config/pasted_yaml.hpp"
 
 namespace lockmark::config {
@@ -71,6 +72,14 @@ void scan_one_document(const std::string& yaml, const std::string& file, documen
   }
 }
 
+// The name of an operation has a stricter rule than other keys, so errors state that one.
+std::optional<problem> bad_operation_in(std::string_view key) {
+  constexpr std::string_view group = "operations.";
+  if (!key.starts_with(group)) return std::nullopt;
+  key.remove_prefix(group.size());
+  return operation_name_problem(key.substr(0, key.find('.')));
+}
+
 // Walks the groups of one document.
 class flattener {
  public:
@@ -81,8 +90,10 @@ class flattener {
     for (const auto& entry : entries_of(group, 0)) {
       const int line = line_of(entry.first.Mark());
       if (prefix.empty() && is_template(entry)) continue;
-      if (const auto wrong = rules_.check(entry.first.Scalar())) fail(file_, line, wrong->sentence);
       const std::string key = prefix + entry.first.Scalar();
+      if (const auto wrong = rules_.check(entry.first.Scalar())) {
+        fail(file_, line, bad_operation_in(key).value_or(*wrong).sentence);
+      }
       add_once(key, line);
       if (is_group(entry.second)) {
         add_inner_group(key, entry.second, line, depth);
@@ -234,7 +245,8 @@ std::optional<problem> key_problem(std::string_view key) {
            c == '-' || c == '.';
   });
   if (fits) return std::nullopt;
-  return expected("a key of letters, digits, '_', '-' and '.'", key);
+  if (auto wrong = bad_operation_in(key)) return wrong;
+  return expected("a key of ASCII letters, digits, '_', '-' and '.'", key);
 }
 
 std::vector<setting> read_settings(const std::string& yaml, const std::string& file,

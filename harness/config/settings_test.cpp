@@ -83,7 +83,7 @@ TEST(yaml_merge, does_not_hide_mistakes) {
       {"<<: {wait: 1s, wait: 2s}", "wait: is given twice"},
       {"<<: {wait: 1s}\n<<: {hold: 2s}", "j.yaml:2: <<: is given twice"},
       {"<<: defaults", "<<: expected a mapping"},
-      {"'<<': {wait: 1s}", "expected a key of letters"},
+      {"'<<': {wait: 1s}", "expected a key of ASCII letters"},
       {"load: &l {<<: *l}", "merges a mapping into itself"},
   };
   for (const auto& [yaml, error] : cases) EXPECT_THAT(draft_error(yaml), HasSubstr(error)) << yaml;
