@@ -66,7 +66,7 @@ std::string take_instance(std::string& path) {
   };
   if (name.empty() || !std::ranges::all_of(name, is_plain)) {
     refuse_push(fmt::format(
-        "to choose a group, end the URL with {}NAME, using only letters, digits and -_.: in NAME",
+        "to choose a group, end the URL with {}NAME, using only ASCII letters, digits and -_.:",
         prefix));
   }
   path.resize(start);

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 
+#include "harness/base/url_text.hpp"
 #include "harness/measure/host.hpp"
+#include "harness/report/escape.hpp"
 
 namespace lockmark::metrics {
 namespace {
+
+constexpr std::string_view name_separators = " \t\r\n/\\|&.,:;'\"()[]{}";
 
 struct ci_system {
   const char* marker;                // a variable that this system sets
@@ -36,15 +39,17 @@ bool is_running_in(const ci_system& system) {
   return !value.empty() && value != "false" && value != "0";
 }
 
-// A slash would end the label's value in the group's URL.
+// Separators become hyphens, because a slash would end the label's value in the group's URL. Other
+// characters stay, since they may be all that distinguishes two jobs.
 std::string job_name(const ci_system& system) {
   std::string name = "ci";
   for (const char* part : system.names) {
     if (const std::string value = variable(part); !value.empty()) name += "-" + value;
   }
-  const auto is_special = [](unsigned char c) { return std::isalnum(c) == 0 && c != '_'; };
-  std::ranges::replace_if(name, is_special, '-');
-  return name;
+  const auto is_separator = [](char c) { return name_separators.find(c) != std::string::npos; };
+  std::ranges::replace_if(name, is_separator, '-');
+  // The Pushgateway refuses a label that is not valid UTF-8.
+  return report::terminal_text(name) == name ? name : percent_encoded(name);
 }
 
 }  // namespace

@@ -50,6 +50,13 @@ class Quick(Case):
         self.assertEqual(self.instances(),
                          {"ci-acme-shop-Load-test-locks", "ci", socket.gethostname()})
 
+    def test_jobs_that_differ_only_in_symbols_or_non_ascii_letters_have_separate_groups(self):
+        labels = {name: name for name in ("订单锁", "库存锁", "n<2", "n>2", "c++")}
+        labels["锁".encode("gbk")] = "%CB%F8"
+        for name in labels:
+            self.push(GITLAB_CI="true", CI_PROJECT_PATH="acme/shop", CI_JOB_NAME=name)
+        self.assertEqual(self.instances(), {f"ci-acme-shop-{label}" for label in labels.values()})
+
     def test_a_group_can_be_chosen_and_removed(self):
         group = "/metrics/job/lockmark/instance/nightly"
         self.push(group, CI="true")
