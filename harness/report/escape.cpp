@@ -60,6 +60,32 @@ bool begins_element(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '/' || c == '!' || c == '?';
 }
 
+bool is_ascii_alphanumeric(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+// Whether the text after an ampersand completes a reference such as "&lt;" or "&#42;".
+bool completes_entity(std::string_view rest) {
+  if (rest.starts_with('#')) rest.remove_prefix(1);
+  while (!rest.empty() && is_ascii_alphanumeric(rest.front())) rest.remove_prefix(1);
+  return rest.starts_with(';');
+}
+
+// Whether this character can be markup on GitHub or GitLab. The others stay unescaped, as in
+// "for_update [rows=1]", because Markdown is also read as plain text.
+bool is_markdown_syntax(std::string_view line, std::size_t at) {
+  const char before = at > 0 ? line[at - 1] : ' ';
+  const char after = at + 1 < line.size() ? line[at + 1] : ' ';
+  switch (line[at]) {
+    case '_': return !is_ascii_alphanumeric(before) || !is_ascii_alphanumeric(after);
+    case '(': return before == ']';
+    case ':': return before == ']' && line.starts_with('[');  // a link's definition
+    case '#': return at + 1 == line.size();                   // the end of a heading
+    case '&': return completes_entity(line.substr(at + 1));
+    default: return std::string_view("\\|*`~$").find(line[at]) != std::string_view::npos;
+  }
+}
+
 std::string fence_for(std::string_view text, std::string fence) {
   while (text.find(fence) != std::string_view::npos) fence += '`';
   return fence;
@@ -80,7 +106,7 @@ std::string markdown_text(std::string_view text) {
   std::string safe;
   for (std::size_t i = 0; i < line.size(); ++i) {
     const char c = line[i];
-    if (c == '|' || c == '\\' || (c == '(' && i > 0 && line[i - 1] == ']')) safe += '\\';
+    if (is_markdown_syntax(line, i)) safe += '\\';
     if (c == '<' && begins_element(line[i + 1])) {
       safe += "&lt;";
     } else {
@@ -91,9 +117,9 @@ std::string markdown_text(std::string_view text) {
 }
 
 std::string markdown_line(std::string_view text) {
-  std::string safe = markdown_text(text);
-  safe.erase(0, safe.find_first_not_of(' '));
-  return safe.find_first_of("#*+->`~=") == 0 ? "\\" + safe : safe;
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+  const std::string safe = markdown_text(text);
+  return safe.find_first_of("#+->=") == 0 ? "\\" + safe : safe;
 }
 
 std::string markdown_code(std::string_view text) {

@@ -24,6 +24,15 @@ TEST(escape, keeps_markdown_from_forming_links_and_blocks) {
   EXPECT_EQ(markdown_code("a`b"), "`` a`b ``");
 }
 
+TEST(escape, keeps_markdown_from_formatting_text) {
+  EXPECT_EQ(markdown_text("*x* _x_ `x` ~x~ $x$ &lt; &#42; #"),
+            R"(\*x\* \_x\_ \`x\` \~x\~ \$x\$ \&lt; \&#42; \#)");
+  EXPECT_EQ(markdown_line("* x"), R"(\* x)");
+  EXPECT_EQ(markdown_line(" [x]: y"), R"([x]\: y)");
+  const std::string plain = "mysql/for_update [rows=1]: h?a=1&b=2 <= #3";
+  EXPECT_EQ(markdown_text(plain), plain);
+}
+
 TEST(escape, keeps_csv_text_from_being_a_formula) {
   EXPECT_EQ(csv_text(" =1+1"), "' =1+1");
   EXPECT_EQ(csv_text("@a,\"b\""), "\"'@a,\"\"b\"\"\"");

@@ -194,7 +194,7 @@ TEST_F(leaks, of_the_gate) {
     // becomes lockmark, it has the beginning of another one.
     EXPECT_THAT(line, HasSubstr(std::string("\0--history\0", 11)));
   }
-  EXPECT_THAT(read_text(only_folder(dir_ / "out/g") / "gate.md"), HasSubstr("true ***"))
+  EXPECT_THAT(read_text(only_folder(dir_ / "out/g") / "gate.md"), HasSubstr(R"(true \*\*\*)"))
       << e.status << e.err;
   expect_private();
 }
