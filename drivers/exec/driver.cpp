@@ -159,7 +159,8 @@ task<answer> exec_driver::greet(link& client, loop& l, const config::target& ser
       .within = deadline - l.now()};
   std::string hello = hello_line(g);
   const duration within = what_.hello_within + to_build;
-  answer ready = co_await client.greet(std::move(hello), within, !is_cleanup);
+  const start_options how{.is_interruptible = !is_cleanup, .advice = what_.slow_start_advice};
+  answer ready = co_await client.greet(std::move(hello), within, how);
   check(ready);
   co_return ready;
 }

@@ -23,6 +23,7 @@ struct recipe {
   bool shows_label = false;  // reports show the label from the handshake
   bool has_public_argv = false;  // lockmark built the command, so it contains no secrets
   duration build_within{};   // extra time for the first start, which may download and compile
+  std::string_view slow_start_advice{};  // a literal, for the error if hello gets no reply
 };
 
 // The client gets setup.target. Throws usage_error for a target that it does not understand.

@@ -122,9 +122,11 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
   const std::string within = found_in(setup.options, "hello_within");
   const bool is_chosen = !within.empty() && within != "5s";
   constexpr int time_to_build_s = 180;
+  std::vector<std::string> argv = launch_command(file);
+  argv.insert(argv.begin() + 1, "--announce");
   return make_driver(setup,
                      {.lock = "exec/lock",
-                      .argv = launch_command(file),
+                      .argv = std::move(argv),
                       .schemes = every_scheme(),
                       .has = {},
                       .may_have = of_programs,
@@ -176,7 +178,9 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
                       .may_have = of_programs,
                       .program = command->redacted(),
                       .hello_within = std::chrono::seconds{within.empty() ? 5 : std::stoi(within)},
-                      .shows_label = true});
+                      .shows_label = true,
+                      .slow_start_advice = "if the command builds the adapter, build it "
+                                           "beforehand or raise options.hello_within"});
 }
 
 // A real client, behind an adapter in clients/.

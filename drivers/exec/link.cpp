@@ -50,24 +50,32 @@ link::link(loop& l, const std::vector<std::string>& argv, std::string what,
   tasks_.spawn(watch_end());
 }
 
-task<answer> link::greet(std::string hello, duration within, bool is_interruptible) {
-  const time_point limit = loop_.now() + within;
+task<answer> link::greet(std::string hello, duration within, start_options how) {
+  phase_began_ = loop_.now();
+  const auto limit = [&] { return phase_began_ + (is_building_ ? how.longest_build : within); };
   last_request_ = hello_.request;
   write(std::move(hello));
   const int earlier_interrupts = interrupts_so_far();
-  while (!hello_.said && !dead_ && loop_.now() < limit) {
-    if (is_interruptible && interrupts_so_far() > earlier_interrupts) {
+  while (!hello_.said && !dead_ && loop_.now() < limit()) {
+    if (how.is_interruptible && interrupts_so_far() > earlier_interrupts) {
       died("was interrupted while it was starting");
       throw interrupted_error(what_ + " " + how_);
     }
-    co_await hello_.arrived.wait_until(std::min(limit, loop_.now() + 100ms));
+    co_await hello_.arrived.wait_until(std::min(limit(), loop_.now() + 100ms));
+  }
+  if (!hello_.said && is_building_) {
+    died(fmt::format(
+        "installing its dependencies and building it took more than {:.3g} s; check that its "
+        "package registry can be reached, or install the dependencies first",
+        to_seconds(how.longest_build)));
   }
   if (!hello_.said && !dead_) {
     const double seconds = std::chrono::duration<double>(within).count();
     const std::string line = quoted_line(without_secrets(unread_));
-    const std::string begun =
-        line.empty() ? "" : fmt::format("; its output so far has no newline: {}", line);
-    died(fmt::format("did not reply to the hello request within {:.3g} s{}", seconds, begun));
+    const std::string hint =
+        line.empty() ? std::string(how.advice) : "its output so far has no newline: " + line;
+    died(fmt::format("did not reply to the hello request within {:.3g} s{}{}", seconds,
+                     hint.empty() ? "" : "; ", hint));
   }
   // A child that has failed may have ended already; what it said is why.
   if (hello_.said && hello_.said->what == answer::kind::failed) {
@@ -215,6 +223,11 @@ void link::take_lines() {
 
 void link::take_line(std::string_view line) {
   if (line.empty() || dead_) return;
+  if (!greeted_ && line == (is_building_ ? "#built" : "#building")) {
+    is_building_ = !is_building_;
+    phase_began_ = loop_.now();
+    return;
+  }
   auto said = read_line(line);
   if (!said) {
     return broke(fmt::format("wrote an invalid protocol line: {}", said.error().sentence), line,

@@ -25,6 +25,12 @@
 
 namespace lockmark::exec {
 
+struct start_options {
+  bool is_interruptible = true;
+  duration longest_build = std::chrono::minutes{3};
+  std::string_view advice{};  // ends the error about a child that stays silent
+};
+
 class link {
  public:
   // `what` names the program in errors; `secrets` never appear in them.
@@ -37,8 +43,9 @@ class link {
   ~link() = default;
 
   // Sends hello and waits for the child to be ready. Throws no_server, or interrupted_error if
-  // the wait is interruptible and the user interrupts it.
-  task<answer> greet(std::string hello, duration within, bool is_interruptible = true);
+  // the wait is interruptible and the user interrupts it. A build that clients/launch announces
+  // has its own limit, and `within` starts again after it.
+  task<answer> greet(std::string hello, duration within, start_options how = {});
 
   // The child's answer to the line, which has this id. None: not by the limit, or never, and then
   // dead() is true. Throws no_server if the child was dead before.
@@ -131,6 +138,8 @@ class link {
   bool ending_ = false;
   bool given_up_ = false;
   bool greeted_ = false;  // and the child has reported ready
+  bool is_building_ = false;
+  time_point phase_began_;  // the start of that build, or of the wait for the reply to hello
   bool dead_ = false;
   bool alive_ = true;
   std::size_t longest_line_ = longest_line;

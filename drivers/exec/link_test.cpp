@@ -52,11 +52,11 @@ void play(const std::string& script, scene what) {
 }
 
 // The error sentence of greet().
-task<std::string> refused_greeting(link& talk, duration within) {
+task<std::string> refused_greeting(link& talk, duration within, start_options how = {}) {
   std::string why;
   try {
     std::string hello = "{}\n";
-    co_await talk.greet(std::move(hello), within);
+    co_await talk.greet(std::move(hello), within, how);
   } catch (const no_server& e) {
     why = e.what();
   }
@@ -228,6 +228,14 @@ TEST(Link, ASilentChildIsASentenceInTime) {
               0U)
         << why;
     EXPECT_LT(l.now() - start, 5s);
+  });
+}
+
+TEST(Link, ABuildThatDoesNotEndIsNamed) {
+  play("echo '#building'; exec sleep 60", [](loop&, link& talk) -> task<void> {
+    const start_options how{.longest_build = 50ms};
+    const std::string why = co_await refused_greeting(talk, patience, how);
+    EXPECT_NE(why.find("building it took more than 0.05 s"), std::string::npos) << why;
   });
 }
 

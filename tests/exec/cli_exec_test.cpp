@@ -55,7 +55,7 @@ struct odd_end {
 // Nothing was measured, so there is no run folder.
 TEST_F(odd_clients, at_hello_refuse_the_run) {
   for (const odd_end& e :
-       {odd_end{"silent", "did not reply to the hello request within 5 s"},
+       {odd_end{"silent", "did not reply to the hello request within 5 s; if the command builds"},
         odd_end{"garbage_at_hello",
                 "the line is not valid JSON (line: \\x1b[31mWelcome!, request: he"},
         odd_end{"not_ready",
