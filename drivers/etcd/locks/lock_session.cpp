@@ -157,13 +157,16 @@ task<outcome<grant>> lock_session::give_up(hold mine, refusal why, call_limits u
 
 task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal why,
                                                  call_limits until) {
-  if (is_used(mine.under)) {
+  const bool is_shared = is_used(mine.under);
+  if (is_shared && !r.joins) {
     channel_->note_error(
         "cannot cancel a Lock call because its lease is also used for another key");
     co_return doubt::deadline;
   }
   const auto current = lease_of_.find(r.client);
   if (current != lease_of_.end() && current->second == mine.under) lease_of_.erase(current);
+  // The failed attempt now releases its earlier keys, and the last release revokes the lease.
+  if (is_shared) co_return co_await give_up(mine, why, until);
   const bool gone = co_await leases_.end(mine.under, until.reply_by(loop_.now()));
   if (gone) co_return why;
   co_return channel_->connected() ? doubt::deadline : doubt::connection_lost;

@@ -80,7 +80,7 @@ class lock_session : public session {
   // Deletes the key of an attempt that ends with `why`; in doubt if that cannot be known.
   task<outcome<grant>> give_up(hold mine, refusal why, call_limits until);
 
-  // The same, by revoking the lease. In doubt if the client holds something else under it.
+  // The same, by revoking the lease. In doubt if the client holds an unrelated key under it.
   task<outcome<grant>> give_up_lease(request r, hold mine, refusal why, call_limits until);
 
   // How an attempt ends whose first change was answered so. REQUIRES: not ok.
