@@ -1,0 +1,125 @@
+"""The ordinary conditions that every built-in lock must work under, and seeded choices of them.
+
+A case is a dict with one value for each dimension.
+"""
+import itertools
+
+MYSQL = "mysql@9.6"  # MySQL itself; the other mysql topologies run MariaDB
+CONNECTIONS = {
+    "redis": ("per_client", "pool(4)", "shared"),
+    "mysql": ("per_client", "pool(4)"),
+    "postgres": ("per_client", "pool(4)"),
+    "zookeeper": ("shared",),
+    "etcd": ("shared",),
+}
+# Options that change a lock's sequence of requests. Each counts as another lock.
+VARIANTS = {
+    "redis/lua": ("script=loaded",),
+    "redis/set_nx_px": ("release=compare_then_del",),
+    "redis/redisson": ("watchdog=true",),
+    "zookeeper/write": ("hold=downgraded",),
+    "mysql/for_update": ("wait=nowait", "rows=on_demand",
+                         "rows=on_demand:isolation=read_committed"),
+    "mysql/optimistic_version": ("first=insert",),
+    "postgres/for_update": ("wait=skip_locked", "rows=on_demand"),
+    "postgres/advisory": ("wait=nowait",),
+}
+JITTER = {"0ms": "0ms", "1ms": "500us", "10ms": "3ms"}
+# Clients in each of two instances, the wait timeout, a closed loop's think time, and an open loop's
+# arrivals per second. One key allows about 30 grants per second.
+LOADS = {
+    "light": (2, "500ms", "100ms", 8),
+    "overload": (16, "200ms", "0s", 120),
+    "try_lock": (4, "1ms", "20ms", 60),  # the timeout is shorter than a round trip
+}
+KEYS = {"one": ("one", 1), "several": ("uniform(3)", 1), "two_at_once": ("uniform(6)", 2)}
+
+
+def cases_of(lock):
+    """Yields every case of an entry of `lockmark list --format json`."""
+    name, features = lock["lock"], lock["features"]
+    backend = name.split("/")[0]
+    if backend not in CONNECTIONS:
+        return
+    dimensions = {
+        "lock": [name] + [f"{name}:{option}" for option in VARIANTS.get(name, ())],
+        "topology": lock["topologies"] + ([MYSQL] if backend == "mysql" else []),
+        "rtt": JITTER,
+        "load": LOADS,
+        "loop": ("closed", "open"),
+        "connections": CONNECTIONS[backend],
+        "renew": ("no", "yes") if "renewable" in features else ("no",),
+        "keys": ("one", "several") if "optimistic" in features else KEYS,
+    }
+    for values in itertools.product(*dimensions.values()):
+        case = dict(zip(dimensions, values, strict=True))
+        # lockmark refuses this, because SCRIPT LOAD has no key to route by.
+        if (case["lock"], case["topology"]) != ("redis/lua:script=loaded", "redis-cluster"):
+            yield case
+
+
+def label(case):
+    return ",".join(case.values())
+
+
+def job_of(case):
+    lock, *options = case["lock"].split(":")
+    clients, wait, think, rate = LOADS[case["load"]]
+    keys, keys_per_attempt = KEYS[case["keys"]]
+    pace = {"think": think} if case["loop"] == "closed" else {"rate": f"{rate}/s"}
+    job = {
+        "lock": lock, "options": dict(option.split("=") for option in options),
+        "load": {"loop": case["loop"], "instances": 2, "clients": clients, "threads": 1, **pace},
+        "connections": case["connections"], "keys": keys, "keys_per_attempt": keys_per_attempt,
+        "rtt": case["rtt"], "rtt_jitter": JITTER[case["rtt"]], "wait": wait, "hold": "20ms",
+        "warmup": "500ms", "floor": "0s", "stop": {"duration": "2s"},
+        # A busy test machine must not look like a failed server.
+        "command_timeout": "10s", "give_up_after": "30s", "session_timeout": "30s",
+    }
+    if lock == "redis/redlock":
+        job["options"]["node_timeout"] = "10000ms"
+    if case["renew"] == "yes":
+        job |= {"renew": True, "lease": "3s", "hold": "1100ms", "stop": {"duration": "4s"}}
+    return job
+
+
+def may_starve(job):
+    """Whether the lock's own algorithm can grant nothing in this job."""
+    # Redisson gives a multi-lock back if the timeout has passed after any of its parts.
+    if job["lock"] in ("redis/redisson_multi", "redis/redisson_red"):
+        return job["wait"] == LOADS["try_lock"][1]
+    # At REPEATABLE READ, the gap lock of each new client blocks the INSERTs of the others.
+    return job["lock"] == "mysql/for_update" and job.get("options") == {"rows": "on_demand"}
+
+
+def all_pairs(cases, random):
+    """Greedily chooses cases until each possible pair of values occurs in one of them."""
+    cases = random.sample(cases, len(cases))
+    pairs = [set(itertools.combinations(case.items(), 2)) for case in cases]
+    with_pair = {}
+    for index, covered in enumerate(pairs):
+        for pair in sorted(covered):
+            with_pair.setdefault(pair, []).append(index)
+    missing = set(with_pair)
+    for pair in sorted(with_pair, key=lambda pair: len(with_pair[pair])):
+        if pair in missing:
+            best = max(with_pair[pair], key=lambda index: len(pairs[index] & missing))
+            missing -= pairs[best]
+            yield cases[best]
+
+
+def sample(cases, random):
+    """Overloads each lock over a network, on MySQL too, and adds a few cases on one cluster."""
+    def choose(count, condition):
+        return random.sample([case for case in cases if condition(case)], count)
+
+    first_topology = {}
+    for case in cases:
+        first_topology.setdefault((case["lock"], case["topology"] == MYSQL), case["topology"])
+    for (lock, _), topology in first_topology.items():
+        wanted = {"lock": lock, "topology": topology, "load": "overload", "renew": "no"}.items()
+        yield from choose(1, lambda c, wanted=wanted: wanted <= c.items() and c["rtt"] != "0ms")
+    used = set(first_topology.values())
+    yield from choose(4, lambda c: c["topology"] in used and c["load"] != "overload")
+    cluster = choose(1, lambda c: c["topology"] not in used)[0]["topology"]
+    yield from choose(3, lambda c: c["topology"] == cluster)
