@@ -188,7 +188,7 @@ TEST(run_text, optimistic_lock) {
 // Markdown: the verdict first, quantiles with intervals, provenance folded away, short.
 TEST(run_text, markdown) {
   const std::string text = run_markdown({"first", run::to_json(run::sample_run{}.r)});
-  EXPECT_THAT(text, testing::StartsWith("### redis/lua, contended on redis://user:***@"));
+  EXPECT_THAT(text, testing::StartsWith(R"(### redis/lua, contended on redis://user:\*\*\*@)"));
   EXPECT_LT(text.find("**verdict**: held"), text.find("| acquire | n | p50"));
   EXPECT_THAT(text, HasSubstr("| latency | 5,020 | 10.0 ms ("));
   EXPECT_THAT(text, HasSubstr("- server.appendfsync: everysec\n"));
