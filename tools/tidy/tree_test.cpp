@@ -122,7 +122,6 @@ constexpr auto may_name_backends = std::to_array<std::string_view>({
     "deploy/local/probe.hpp",
     "deploy/local/roles.cpp",
     // Valkey and MySQL as other versions of a server.
-    "deploy/local/state_counts.cpp",
     "deploy/local/versions.cpp",
     // The environment variables and socket folders of libpq.
     "deploy/local/process.cpp",
