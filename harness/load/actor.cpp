@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/load/least_wait.hpp"
+
 namespace lockmark::run {
 namespace {
 
@@ -84,7 +86,7 @@ void actor::time_out() {
 bool actor::was_refused_early() const {
   if (ending_ != ending::refused || refusal_ == refusal::unavailable || hurry_) return false;
   if (!timed_out_ && refusal_ != refusal::deadline) return true;
-  return plan_.wait == duration::zero() || is_well_before_timeout(failed_at_ - sent_, plan_.wait);
+  return plan_.wait < least_real_wait || is_well_before_timeout(failed_at_ - sent_, plan_.wait);
 }
 
 void actor::reset_attempt(time_point intended, lateness why) {

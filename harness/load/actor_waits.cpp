@@ -1,5 +1,6 @@
 // The part of an actor that records unusual waits: failed, late and uncounted ones.
 #include "harness/load/actor.hpp"
+#include "harness/load/least_wait.hpp"
 
 namespace lockmark::run {
 
@@ -44,7 +45,7 @@ void actor::count_overrun(time_point at) {
   if (overrun <= duration::zero() || !counted_) return;
   interval& totals = stage_.recorder.current();
   totals.overruns.record(overrun.count());
-  if (plan_.wait > duration::zero()) ++totals.late_grants;
+  if (plan_.wait >= least_real_wait) ++totals.late_grants;
 }
 
 }  // namespace lockmark::run

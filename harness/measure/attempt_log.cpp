@@ -133,7 +133,7 @@ unchecked_attempts attempt_log::report() {
     if (c->granted > 0) responses.push_back({0, std::exchange(c->granted, 0)});
     if (!c->responses) continue;
     c->responses->for_each_bucket([&](std::int64_t, std::int64_t highest_ns, std::int64_t count) {
-      responses.push_back({highest_ns, count});
+      responses.push_back({std::min(highest_ns, c->responses->max_ns()), count});
     });
     c->responses->reset();
   }

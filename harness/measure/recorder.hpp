@@ -98,7 +98,7 @@ struct interval {
   // The longest response time of an attempt that does not count, but waited during the window.
   stats::quantile_ns longest_uncounted;
   stats::histogram overruns{2};   // from the wait timeout to each grant that came after it
-  std::uint64_t late_grants = 0;  // those of them whose timeout was not 0
+  std::uint64_t late_grants = 0;  // those of them whose timeout was 1 ms or more
 
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {

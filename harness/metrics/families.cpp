@@ -102,7 +102,7 @@ void add_attempts(family_builder& p, const moment& m) {
   p.counter("lockmark_grants_total",
             "Grants in the measurement window. For optimistic locks, this counts commits.");
   p.add({}, m.found.grants);
-  p.counter("lockmark_late_grants_total", "Grants that came after a wait timeout other than 0.");
+  p.counter("lockmark_late_grants_total", "Grants that came after a wait timeout of 1 ms or more.");
   p.add({}, m.totals.late_grants);
   p.counter("lockmark_release_failures_total", "Releases that were not confirmed.");
   p.add({{"reason", "not_owner"}}, counts[counter::release_not_owner]);

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::int64_t requests_of_last_try = 8;  // for each key, including a new login
 constexpr std::int64_t timer_slack_ns = 25'000'000;
-// With a timeout of 0, any pause of the client's process makes a few grants overdue.
+// With a shorter timeout, any pause of the client's process makes a few grants overdue.
 constexpr double overdue_share_of_pauses = 0.01;
 
 std::int64_t explained_overrun_ns(const result& r) {
@@ -35,7 +35,7 @@ bool ignores_timeout(const result& r, std::int64_t overdue) {
   if (!r.client || !r.job.faults.empty()) return false;
   const auto grants = static_cast<double>(r.totals.counts[counter::granted]);
   const bool is_rare = static_cast<double>(overdue) < overdue_share_of_pauses * grants;
-  if (is_rare && r.job.shortest_wait() == duration::zero()) return false;
+  if (is_rare && r.job.shortest_wait().count() < timer_slack_ns) return false;
   const std::int64_t in_time_ns = r.job.longest_wait().count() + explained_overrun_ns(r);
   return overdue > count_within(r.totals.failed_service.times.both(), in_time_ns);
 }

@@ -124,7 +124,7 @@ TEST(observed_times, tell_refusals_from_timeouts) {
       return p99;
     };
     EXPECT_TRUE(p99_with("retry=none").refused);
-    EXPECT_TRUE(p99_with("wait=0s").refused);
+    EXPECT_TRUE(p99_with("wait=1ns").refused);
     EXPECT_FALSE(p99_with("wait=100ms").refused);
   }
 }
@@ -142,9 +142,10 @@ TEST(observed_times, include_the_backlog_of_an_overloaded_open_loop) {
 TEST(observed_times, leave_out_the_hold_of_an_optimistic_lock) {
   const result r = run_shipped("contended", {"lock=memory/optimistic", "keys=own", "hold=6s"});
   ASSERT_GT(r.attempts(), 0U);
-  EXPECT_EQ(to_json(r)["quantiles"]["response"]["max_ns"], 0);
+  EXPECT_LT(to_json(r)["quantiles"]["response"]["max_ns"], 1'000) << "exact to a microsecond";
   EXPECT_EQ(r.totals.late_grants, 0U);
-  EXPECT_EQ(r.found.waits.all().total_ns(), 0);
+  EXPECT_EQ(r.found.waits.all().total_ns(),
+            static_cast<double>(r.totals[series::response].sum_ns()));
 }
 
 TEST(several_keys, deadlock_in_random_order_and_not_in_sorted_order) {

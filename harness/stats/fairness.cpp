@@ -272,9 +272,9 @@ client_outcomes::summary client_outcomes::summarised(const measurement& m) const
   s.too_many_for_quantiles = clients_.size() > most_with_quantiles;
   for (std::uint32_t client = 0; client < clients_.size(); ++client) {
     const entry& e = clients_[client];
-    if (e.attempts() == 0 && e.waited_ns == 0) continue;
-    ++s.attempted;
     const bool starving = starves(client, m);
+    if (e.attempts() == 0 && m.grants[client] == 0 && !starving) continue;
+    ++s.attempted;
     if (starving) ++s.never_granted;
     if (e.attempts() == 0) continue;
     const share success{client, e.attempts(), e.granted};

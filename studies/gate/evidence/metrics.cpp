@@ -64,9 +64,7 @@ double least_of(const report::figure& f, const json& content) {
 // The percentile of a slow candidate can be a bound without any failure.
 bool is_among_early_failures(const report::figure& f, const report::reading& r,
                              const report::recorded_run& run) {
-  const json& response = report::look(run.content, {"quantiles", "response"});
-  const double granted = report::real_of(report::look(response, {"granted"}));
-  return granted < f.q * report::real_of(report::look(response, {"n"})) && failed_early(r, run);
+  return has_bounded_percentiles(run) ? r.refused : f.q > 0 && failed_early(r, run);
 }
 
 optional_number read(std::string_view metric, const report::recorded_run& whole,

@@ -26,12 +26,15 @@ void bound_percentiles(report::json& response) {
   const report::json& mean = report::look(response, {"mean_ns"});
   report::json bound = mean;  // text if it is a bound already
   if (mean.is_number()) bound = fmt::format("> {:.0f}", mean.get<double>());
+  bool refused = false;
   for (report::json& percentile : response.at("quantiles")) {
     if (percentile.at("supported") == true) {
       const report::json& value = percentile.at("value_ns");
       bound = value.is_number() ? report::json("> " + value.dump()) : value;
+      refused = percentile.value("refused", false);
     } else if (!bound.is_null()) {
       percentile["supported"] = true;
+      percentile["refused"] = refused;
       percentile["value_ns"] = percentile["low_ns"] = percentile["high_ns"] = bound;
     }
   }
