@@ -123,19 +123,21 @@ TEST(latency, damage_keeps_what_was_read) {
 // samples supports.
 TEST(curve, ends_with_what_is_known) {
   const stats::histogram h = of(5 * ms, 900);
-  const auto all_granted = curve_of("c", {h, 0, 1'000 * ms}, false).points;
+  const auto all_granted = curve_of("c", {h}, false).points;
   EXPECT_DOUBLE_EQ(all_granted.front().x, 1);
   EXPECT_GT(all_granted.back().x, 99);
   EXPECT_LT(all_granted.back().x, 400);  // p99.9 needs 3,688 samples
-  EXPECT_EQ(curve_of("c", {h, 0, 1'000 * ms}, false).shown.size(), 5U);
-  const curve most = curve_of("c", {h, 100, 1'000 * ms}, true);
+  EXPECT_EQ(curve_of("c", {h}, false).shown.size(), 5U);
+  stats::failed_times timeouts;
+  timeouts.record(1'000 * ms, false, 100);
+  const curve most = curve_of("c", {h, 100, &timeouts}, true);
   const auto& some = most.points;
   EXPECT_LE(some.back().x, 10.001);  // a tenth was not granted
   EXPECT_GT(some.back().x, 7);
   EXPECT_EQ(most.shown.at(0.5), "<= 5.0 ms");
   EXPECT_EQ(most.shown.at(0.95), "> 1.0 s");
-  EXPECT_TRUE(curve_of("c", {stats::histogram(), 5, ms}, false).points.empty());
-  EXPECT_TRUE(curve_of("c", {stats::histogram(), 0, ms}, false).points.empty());
+  EXPECT_TRUE(curve_of("c", {stats::histogram(), 5}, false).points.empty());
+  EXPECT_TRUE(curve_of("c", {stats::histogram()}, false).points.empty());
 }
 
 }  // namespace
