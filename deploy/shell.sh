@@ -36,7 +36,7 @@ test_packages=(
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
   haproxy pgpool2 nutcracker stunnel4 python3-redis
-  krb5-kdc krb5-admin-server krb5-user
+  krb5-kdc krb5-admin-server krb5-user faketime
 )
 # What fetches, builds and runs the real lock clients in clients/ and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a

@@ -15,6 +15,7 @@
 #include "harness/async/signal.hpp"
 #include "harness/config/url.hpp"
 #include "harness/measure/host.hpp"
+#include "harness/time/faked_clock.hpp"
 
 namespace lockmark::agents {
 namespace {
@@ -223,6 +224,11 @@ class folder_of_parts {
 }  // namespace
 
 void be_agent(const real_clock& clock, const agent_setup& s) {
+  if (has_faked_clock()) {
+    throw usage_error(
+        "this agent's clock differs from its kernel's, so its timers cannot work; start it without "
+        "faketime or a similar library. The machine's own clock need not be correct");
+  }
   const folder_of_parts parts(s.keep);
   loop l{clock};
   agent one(l, clock, s);

@@ -19,7 +19,6 @@ constexpr std::string_view prefix = "lockmark-invitation-1.";
 constexpr std::string_view pem_begin = "-----BEGIN CERTIFICATE-----\n";
 constexpr std::string_view pem_end = "-----END CERTIFICATE-----\n";
 constexpr std::size_t pem_width = 64;
-constexpr long an_hour_s = 3600;  // clocks of other machines may be slow
 
 template <auto Free>
 struct freeing {
@@ -57,7 +56,8 @@ certificate_ptr certify(EVP_PKEY* key, long valid_s) {
   need(made != nullptr);
   X509_set_version(made.get(), 2);
   ASN1_INTEGER_set(X509_get_serialNumber(made.get()), 1);
-  X509_gmtime_adj(X509_getm_notBefore(made.get()), -an_hour_s);
+  // Valid since 1970, however slow an agent's clock is. Nobody had the key before now.
+  need(ASN1_TIME_set(X509_getm_notBefore(made.get()), 0) != nullptr);
   X509_gmtime_adj(X509_getm_notAfter(made.get()), valid_s);
   X509_set_pubkey(made.get(), key);
   X509_NAME* const name = X509_get_subject_name(made.get());
@@ -115,11 +115,27 @@ std::string printed(const ASN1_TIME* moment) {
   return text_in(bio);
 }
 
+std::string printed_now() {
+  const std::unique_ptr<ASN1_TIME, freeing<ASN1_TIME_free>> now(X509_gmtime_adj(nullptr, 0));
+  need(now != nullptr);
+  return printed(now.get());
+}
+
 void expect_valid(const X509& certificate, std::string_view where) {
+  // The invitations of older versions begin an hour before their creation.
+  const ASN1_TIME* const start = X509_get0_notBefore(&certificate);
+  if (X509_cmp_current_time(start) > 0) {
+    throw usage_error(
+        "{}: the invitation is not valid before {}, and this machine's clock shows {}; correct "
+        "the clock, or create a new one with lockmark invitation",
+        where, printed(start), printed_now());
+  }
   const ASN1_TIME* const end = X509_get0_notAfter(&certificate);
   if (X509_cmp_current_time(end) > 0) return;
-  throw usage_error("{}: the invitation expired on {}; create a new one with lockmark invitation",
-                    where, printed(end));
+  throw usage_error(
+      "{}: the invitation expired on {}, and this machine's clock shows {}; create a new one with "
+      "lockmark invitation, or check the clocks of both machines if it is new",
+      where, printed(end), printed_now());
 }
 
 std::string_view without_end_of_line(std::string_view text) {

@@ -92,9 +92,6 @@ join_obstacle check_certificate(X509* shown, const std::string& expected) {
         "invitation",
         pem_text(shown)};
   }
-  if (X509_cmp_current_time(X509_get0_notBefore(shown)) > 0) {
-    return {"its certificate is not valid yet; check the clocks of both machines"};
-  }
   return {"it has the right certificate, but has not accepted or refused this agent"};
 }
 

@@ -1,12 +1,16 @@
 #include "harness/time/clock.hpp"
 
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/timex.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
 #include <ctime>
+
+#include "harness/time/faked_clock.hpp"
 
 namespace lockmark {
 namespace {
@@ -15,6 +19,16 @@ std::int64_t read_ns(clockid_t which) {
   timespec t{};
   clock_gettime(which, &t);
   return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
+}
+
+// Two readings bracket the kernel's, so a stall between them is not a difference.
+bool differs_from_kernel(clockid_t which) {
+  constexpr std::int64_t tolerance_ns = 100'000'000;
+  const std::int64_t before_ns = read_ns(which);
+  timespec t{};
+  if (syscall(SYS_clock_gettime, which, &t) != 0) return false;
+  const std::int64_t kernel_ns = std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
+  return kernel_ns < before_ns - tolerance_ns || kernel_ns > read_ns(which) + tolerance_ns;
 }
 
 std::string format_utc(std::int64_t wall_ns, const char* pattern) {
@@ -26,6 +40,10 @@ std::string format_utc(std::int64_t wall_ns, const char* pattern) {
 }
 
 }  // namespace
+
+bool has_faked_clock() {
+  return differs_from_kernel(CLOCK_MONOTONIC) || differs_from_kernel(CLOCK_REALTIME);
+}
 
 std::int64_t thread_cpu_ns() {
   return read_ns(CLOCK_THREAD_CPUTIME_ID);

@@ -12,6 +12,7 @@ from support import JOB, LOCKMARK, Case, Servers, main
 DATA, HEADERS, RESET, SETTINGS = 0, 1, 3, 4  # HTTP/2 frame types
 END_STREAM, END_HEADERS = 1, 4
 INITIAL_WINDOW_SIZE = 4
+FAKETIME = "faketime -m --exclude-monotonic -f"
 
 
 def read_until(process, pattern):
@@ -98,10 +99,13 @@ class Quick(Case):
         self.enterContext(socket.create_connection(server.getsockname()))
         return f"127.0.0.1:{server.getsockname()[1]}"
 
-    def other_tls_server(self):
+    def make_certificate(self):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-subj", "/CN=web", "-nodes", "-keyout", "key",
                         "-out", "cert"], cwd=self.path, check=True, capture_output=True)
+
+    def other_tls_server(self):
+        self.make_certificate()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.path / "cert", self.path / "key")
         return self.listener(lambda client: context.wrap_socket(client, server_side=True).close())
@@ -112,6 +116,35 @@ class Quick(Case):
         done = self.call(*self.run_arguments("--launch", f"{LOCKMARK} agent"),
                          env=dict(proxies, no_proxy="", no_grpc_proxy=""))
         self.assertIn(done.returncode, (0, 3), done.text)
+
+    def test_an_agent_joins_whatever_its_time_of_day(self):
+        """Only the certificate depends on it, so this shifts the clock that dates that."""
+        for offset in ("+2h", "+10y", "-2h"):
+            with self.subTest(offset):
+                self.call("invitation", launcher=[*FAKETIME.split(), offset])
+                done = self.call(*self.run_arguments("--identity", "identity",
+                                                     "--launch", f"{LOCKMARK} agent"))
+                self.assertIn(done.returncode, (0, 3), done.text)
+                for name in ("identity", "invitation"):
+                    (self.path / name).unlink()
+
+    def test_an_agent_names_a_faked_clock(self):
+        for faketime in (FAKETIME, "faketime -f"):
+            done = self.call(*self.run_arguments("--launch", f"{faketime} -2h {LOCKMARK} agent"))
+            self.assertEqual(done.returncode, 2, done.text)
+            self.assertIn("clock differs from its kernel's", done.text)
+
+    def test_an_agent_names_its_clock_if_the_invitation_is_not_valid(self):
+        self.call("invitation")
+        # Older versions gave their certificates a start date, as openssl does.
+        self.make_certificate()
+        body = "".join((self.path / "cert").read_text().splitlines()[1:-1])
+        (self.path / "older").write_text(f"lockmark-invitation-1.00.{body}")
+        for invitation, offset, cause in (("invitation", "+1y", "expired on"),
+                                          ("older", "-2h", "is not valid before")):
+            agent = self.start("agent", "--join", self.closed_port(), "--invitation", invitation,
+                               launcher=[*FAKETIME.split(), offset])
+            self.check_agent_fails(agent, f"{cause} .* this machine's clock shows")
 
     def test_an_agent_says_why_it_cannot_connect(self):
         self.call("invitation")
