@@ -36,7 +36,8 @@ task<watch_board::ending> watch_board::deletion_of(std::string key, revision fro
   watches_.emplace(id, &mine);
   send_queued();
   while (mine.end == ending::deadline && loop_.now() < deadline) {
-    const bool unconfirmed = !mine.server_id && stream_.creating != 0;
+    const bool unconfirmed =
+        stream_.ids != id_source::client && !mine.server_id && stream_.creating != 0;
     const time_point overdue = unconfirmed ? stream_.creating_since + patience : time_point::max();
     if (loop_.now() >= overdue) fail_stream(ending::unconfirmed);
     co_await mine.news.wait_until(std::min(deadline, overdue));
@@ -55,7 +56,6 @@ void watch_board::send_queued() {
     stream_.queued.pop_front();
     if (next == watches_.end()) continue;
     channel_.say(stream_.id, next->second->request);
-    if (stream_.ids == id_source::client) continue;
     stream_.creating = next->first;
     stream_.creating_since = loop_.now();
   }
@@ -67,7 +67,7 @@ void watch_board::on_created(std::int64_t server_id) {
     stream_.ids = server_id == stream_.creating ? id_source::client : id_source::server;
   }
   const std::int64_t awaited = std::exchange(stream_.creating, 0);
-  const auto found = watches_.find(stream_.ids == id_source::client ? server_id : awaited);
+  const auto found = watches_.find(awaited);
   if (found == watches_.end()) {
     channel_.say(stream_.id, unwatch_request(server_id));  // its client has given up
   } else {

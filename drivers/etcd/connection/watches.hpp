@@ -1,8 +1,8 @@
 // Waiting for keys to be deleted: the watches of one instance's clients, over one stream.
 //
-// A member uses the watch id that the client proposes, so requests can be pipelined. A gRPC proxy
-// assigns its own ids and confirms watches out of order. Unless the first reply on a stream has the
-// proposed id, watches are therefore created one at a time, as the Go client does.
+// Watches are created one at a time, as the Go client does, so an instance starts at most one per
+// round trip. A member uses the watch id that the client proposes. A gRPC proxy assigns its own,
+// which is how the first reply on a stream reveals it.
 #pragma once
 
 #include <cstdint>

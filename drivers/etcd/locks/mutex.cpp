@@ -37,7 +37,9 @@ class mutex_session final : public lock_session {
     const auto turn = co_await wait_for_older(last_created_request, prefix, place.mine, until);
     if (!turn.done()) co_return co_await give_up(mine, turn.why_refused(), until);
     const answer seen = co_await etcd().call(range_path, get_request(mine.key), until);
-    if (!seen.ok()) co_return co_await give_up(mine, too_late(), until);
+    // The Go client's timeout cancels this read, and it then deletes its key even if it is first.
+    if (!seen.ok() || loop_.now() >= r.deadline)
+      co_return co_await give_up(mine, too_late(), until);
     const found own = etcd().believed(read_found(seen.body), range_path);
     if (!own.key.empty()) co_return granted;
     etcd().note_error("the lease expired while the client was waiting");

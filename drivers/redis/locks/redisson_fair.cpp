@@ -138,11 +138,19 @@ class fair_session final : public redisson_session {
     out.append(":").append(what.holder);
   }
 
-  // Redisson waits for the answer; but the deadline may be here, and nothing depends on it.
-  void gave_up_waiting(const rlock& what, const request& r, duration wait) override {
-    client(r, what.place)
-        .post("EVAL", run_.scripts[first_own_script].text, 2, queue(what), timeouts(what),
-              what.holder, milliseconds(wait));
+  // Like Redisson, a client that timed out waits for the reply, which delays its next attempt.
+  // After a failure, that could take another command timeout.
+  task<void> leave_queue(rlock what, request r, duration wait, bool timed_out) override {
+    connection& c = client(r, what.place);
+    const script& leave = run_.scripts[first_own_script];
+    const std::string names = queue(what);
+    const std::string ends = timeouts(what);
+    if (timed_out) {
+      const auto left = co_await c.evaluate(r.follow_up(), leave, 2, names, ends, what.holder,
+                                            milliseconds(wait));
+      if (left.done()) co_return;
+    }
+    c.post("EVAL", leave.text, 2, names, ends, what.holder, milliseconds(wait));
   }
 
  private:

@@ -101,6 +101,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
   std::optional<subscription::place> place;
   outcome<grant> ending = refusal::deadline;
   bool was_woken = false;
+  bool was_queued = false;
   while (true) {
     grant g{.valid_until = end_of(r.lease)};
     will_ask(r);
@@ -128,6 +129,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
       co_return g;
     }
     was_refused(r);
+    was_queued = true;
     if (!waits()) {
       ending = refusal::busy;
       break;
@@ -156,7 +158,8 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
   }
   if (place && has_queue())
     co_await client(r, what.place).replace_if_stale(call_limits{r}.reply_by(loop_.now()));
-  gave_up_waiting(what, r, wait);
+  if (has_queue())
+    co_await leave_queue(what, r, wait, was_queued && ending.refused(refusal::deadline));
   co_return ending;
 }
 

@@ -73,7 +73,7 @@ class redisson_session : public lock_session {
 
   // False: an attempt asks once.
   virtual bool waits() const { return true; }
-  // True: gave_up_waiting() posts a command.
+  // True: a failed attempt must call leave_queue().
   virtual bool has_queue() const { return false; }
   virtual rlock the_lock(const request& r) const { return {0, key(r), owner(r), r.key}; }
   // The lock of this number.
@@ -100,8 +100,10 @@ class redisson_session : public lock_session {
   virtual void will_ask(const request&) {}
   virtual void was_refused(const request&) {}
   virtual void was_given_up(const request&, bool /*was_held*/) {}
-  // After an attempt that did not take the lock.
-  virtual void gave_up_waiting(const rlock&, const request&, duration /*wait*/) {}
+  // After an attempt that did not take the lock. `timed_out`: the server is healthy.
+  virtual task<void> leave_queue(rlock, request, duration /*wait*/, bool /*timed_out*/) {
+    co_return;
+  }
 
   // acquire, renew and release of one lock of several.
   task<outcome<grant>> take(rlock what, request r);
