@@ -1,3 +1,4 @@
+// The shortest wait timeout that lets a client wait.
 #pragma once
 
 #include <chrono>
