@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <nlohmann/json.hpp>
 
 #include "harness/base/url_text.hpp"
 #include "harness/measure/host.hpp"
-#include "harness/report/escape.hpp"
 
 namespace lockmark::metrics {
 namespace {
@@ -39,6 +39,13 @@ bool is_running_in(const ci_system& system) {
   return !value.empty() && value != "false" && value != "0";
 }
 
+bool is_valid_utf8(const std::string& text) {
+  using on_error = nlohmann::json::error_handler_t;
+  const nlohmann::json value = text;
+  return value.dump(-1, ' ', false, on_error::ignore) ==
+         value.dump(-1, ' ', false, on_error::replace);
+}
+
 // Separators become hyphens, because a slash would end the label's value in the group's URL. Other
 // characters stay, since they may be all that distinguishes two jobs.
 std::string job_name(const ci_system& system) {
@@ -49,7 +56,7 @@ std::string job_name(const ci_system& system) {
   const auto is_separator = [](char c) { return name_separators.find(c) != std::string::npos; };
   std::ranges::replace_if(name, is_separator, '-');
   // The Pushgateway refuses a label that is not valid UTF-8.
-  return report::terminal_text(name) == name ? name : percent_encoded(name);
+  return is_valid_utf8(name) ? name : percent_encoded(name);
 }
 
 }  // namespace
