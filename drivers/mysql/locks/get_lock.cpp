@@ -47,31 +47,33 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
       FMT_COMPILE("SELECT {}GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
       needs_limit ? mysql_time_limit(left) : "", lock_name(r), us / 1'000'000, us % 1'000'000,
       seconds.count());
-  const answer a = co_await killer_.wait(c, std::move(sql), r);
-  // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
+  answer a = co_await killer_.wait(c, std::move(sql), r);
   const bool interrupted = a.error == error_number::interrupted ||
                            a.error == error_number::statement_timeout ||
                            a.error == error_number::execution_timeout;
   if (interrupted && depth > 0) co_return refusal::deadline;
-  if (!a.done() && !interrupted) {
+  if (interrupted) {
+    // GET_LOCK may have succeeded first. That is common under overload, when the first waiter is
+    // always about to time out.
+    sql = fmt::format("SELECT IS_USED_LOCK({})=CONNECTION_ID(), @@global.read_only", lock_name(r));
+    a = co_await c.query(std::move(sql), reply_by(r));
+    if (!a.done()) {
+      c.drop();
+      co_return in_doubt(a);
+    }
+  }
+  if (!a.done()) {
     const outcome<grant> why = failed(c, a);
     if (loop_.now() >= r.deadline && why.refused(refusal::busy)) co_return refusal::deadline;
     if (r.joins && why.refused(refusal::busy)) co_return refusal::deadlock;
     co_return why;
   }
-  if (a.done()) {
-    const row said = a.at(0, 2);
-    const bool granted = said.cell(0) && said.number(0) == 1;
-    if (granted && !is_read_only(said.text(1))) co_return grant{};
-    if (!granted) co_return refusal::deadline;  // 0: timed out; NULL: killed
-  }
+  const row said = a.at(0, 2);
+  if (!said.cell(0) || said.number(0) != 1) co_return refusal::deadline;  // NULL: killed, or free
+  if (!is_read_only(said.text(1))) co_return grant{};
   const answer gone = co_await unlock(c, r);
-  if (!gone.done()) {
-    c.drop();
-    co_return in_doubt(gone);
-  }
-  if (interrupted) co_return refusal::deadline;
   c.drop();
+  if (!gone.done()) co_return in_doubt(gone);
   co_return unavailable(read_only_cause);
 }
 
