@@ -32,4 +32,5 @@ lockmark_test(connection_string_test
   SOURCES connection_string_test.cpp connection_string_property_test.cpp
   USES lm_connection_string LABELS unit)
 lockmark_fuzz(connection_string_fuzz SOURCES connection_string_fuzz.cpp FUZZES lm_connection_string)
-lockmark_test(backends_test SOURCES backends_test.cpp USES lm_backends LABELS unit)
+lockmark_test(backends_test SOURCES backends_test.cpp call_limits_test.cpp
+  USES lm_backends LABELS unit)

@@ -16,7 +16,7 @@
 namespace lockmark {
 
 inline constexpr std::string_view pool_exhausted_cause =
-    "no pooled connection became available within command_timeout";
+    "no pooled connection became available for the holder of a lock";
 
 class call_limits {
  public:
@@ -55,12 +55,19 @@ class call_limits {
     return std::min(end_, std::max(earliest, now + command_timeout_));
   }
 
-  // When to stop waiting for a pooled connection, or for a server that is unavailable.
+  // When to stop waiting for a server that is unavailable.
   time_point queue_until(time_point now) const {
     return is_follow_up_ ? connect_by(now) : deadline_;
   }
 
-  // The outcome if no pooled connection became free by queue_until().
+  // When to stop waiting for a pooled connection. A follow-up that gives up leaves its key locked,
+  // so it waits for as long as it could still get its reply.
+  time_point pool_until() const {
+    if (!is_follow_up_) return deadline_;
+    return std::max(earliest_timeout_, end_ - command_timeout_);
+  }
+
+  // The outcome if no pooled connection became free by then.
   refusal queue_refusal() const { return is_follow_up_ ? refusal::unavailable : refusal::deadline; }
 
   // Whether a request that had to wait for its connection is now a timeout, and must not be sent.

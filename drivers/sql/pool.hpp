@@ -60,7 +60,7 @@ class pool {
   // and `unavailable` if the login fails. Throws no_server if retrying cannot help.
   task<outcome<connection*>> borrow(std::uint32_t client, call_limits limits) {
     if (is_bounded()) {
-      const bool admitted = co_await wait_for_turn(client, limits.queue_until(loop_.now()));
+      const bool admitted = co_await wait_for_turn(client, limits.pool_until());
       if (!admitted) {
         if (limits.queue_refusal() == refusal::unavailable) report(pool_exhausted_cause);
         co_return limits.queue_refusal();

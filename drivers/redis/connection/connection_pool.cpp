@@ -48,14 +48,13 @@ task<connection_pool::loan> connection_pool::take(time_point deadline) {
 }
 
 task<connection_pool::loan> connection_pool::borrow(connection* client, call_limits until) {
-  const time_point since = loop_->now();
   while (posting_.contains(client)) {
-    const bool woken = co_await posted_.wait_until(until.connect_by(since));
+    const bool woken = co_await posted_.wait_until(until.follow_up().pool_until());
     if (!woken) co_return loan{};
   }
   const bool must_wait = available_ == 0;
   if (must_wait) on_queue_(client->pool_client_, true);
-  loan lent = co_await take(until.queue_until(since));
+  loan lent = co_await take(until.pool_until());
   if (must_wait) on_queue_(client->pool_client_, false);
   if (lent) lent->out_.swap(client->out_);
   co_return lent;
@@ -64,18 +63,20 @@ task<connection_pool::loan> connection_pool::borrow(connection* client, call_lim
 // Deleting a latch can happen at any time. Any other command must reach the server before the
 // client's next one, which may use a different connection.
 void connection_pool::post(connection& client) {
-  if (name_of_command(client.out_) == "DEL" && !idle_.empty()) {
+  const bool is_latch = name_of_command(client.out_) == "DEL";
+  if (is_latch && !idle_.empty()) {
     idle_.back()->out_.swap(client.out_);
     idle_.back()->post_sent();
     return;
   }
-  posting_.insert(&client);
-  background_.spawn(run_posted(&client, client.out_));
+  const connection* const blocked = is_latch ? nullptr : &client;
+  posting_.insert(blocked);
+  background_.spawn(run_posted(blocked, client.out_));
 }
 
 task<void> connection_pool::run_posted(const connection* client, std::string command) {
+  const loan lent = co_await take(loop_->now() + max_call_overrun);
   const time_point deadline = loop_->now() + posted_command_timeout;
-  const loan lent = co_await take(deadline);
   std::exception_ptr failure;
   try {
     if (lent) {

@@ -158,7 +158,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
   }
   if (place && has_queue())
     co_await client(r, what.place).replace_if_stale(call_limits{r}.reply_by(loop_.now()));
-  if (has_queue())
+  if (has_queue() && (was_queued || ending.in_doubt()))
     co_await leave_queue(what, r, wait, was_queued && ending.refused(refusal::deadline));
   co_return ending;
 }
