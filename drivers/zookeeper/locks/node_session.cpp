@@ -71,27 +71,32 @@ task<outcome<grant>> node_session::enter(const queue_kind& queue, node& mine, ca
     if (all.ended == status::rejected || all.ended == status::no_rights)
       co_return co_await nodes_.give_up(std::move(place_taken), refusal::unavailable, until);
     if (all.ended == status::no_node) co_return deleted_by_another(mine);
+    // Curator reads the queue again after every wait, even one that timed out.
+    bool may_have_moved = false;
     if (all.ok()) {
       const place here = queue.find(all.names, base_name(mine.path));
       if (!here.listed) co_return deleted_by_another(mine);
       if (!here.behind) co_return grant{static_cast<std::uint64_t>(mine.czxid)};
       // Only the deletion matters, but exists() leaves a watch behind on a missing node.
       const std::string before = mine.parent + '/' + *here.behind;
-      co_await wait_for_change(mine.zk, before, watch, until);
+      may_have_moved = co_await wait_for_change(mine.zk, before, watch, until);
     }
     const bool connected = co_await mine.zk->connected_by(until.wait_until());
     if (mine.zk->over()) co_return refusal::unavailable;  // the node ends with the session
-    if (connected && loop_.now() < until.wait_until()) continue;
+    if (connected && (may_have_moved || loop_.now() < until.wait_until())) continue;
     const refusal why = connected ? refusal::deadline : refusal::unavailable;
     co_return co_await nodes_.give_up(std::move(place_taken), why, until);
   }
 }
 
-task<void> node_session::wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
+task<bool> node_session::wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
                                          call_limits until) {
   const auto watch = std::make_shared<node_watch>(loop_);
   const reply found = co_await (zk.get()->*read)(path, watch, until);
-  if (found.ok()) co_await watch->fired.wait_until(until.wait_until());
+  if (!found.ok()) co_return found.ended == status::no_node;
+  if (loop_.now() >= until.wait_until()) co_return false;
+  co_await watch->fired.wait_until(until.wait_until());
+  co_return true;
 }
 
 bool node_session::alive() const {

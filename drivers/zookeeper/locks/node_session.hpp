@@ -46,7 +46,8 @@ class node_session : public instance_session {
 
   // Reads the node by handle::get or handle::exists and waits for its next change. Returns at once
   // if there is no node.
-  task<void> wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
+  // Returns false if the read failed, or if the node is still there and no time was left to wait.
+  task<bool> wait_for_change(std::shared_ptr<handle> zk, std::string path, reading read,
                              call_limits until);
 
   // True: an owner that already holds is granted at once, and has to release as often (Curator's
