@@ -75,6 +75,7 @@ TEST(mutex, clients_of_an_instance_are_not_one) {
 void see_no_herd(const char* watch_from) {
   world{mutex(), server_target(), 1, {{"watch_from", watch_from}}}.run([](world& w) -> task<void> {
     constexpr int cycles = 10;
+    w.session_timeout = seconds(600);  // keep-alives would add commands as time passes
     const auto a = co_await w.open("", 10);
     int granted = 0;
     scope clients{w.here};

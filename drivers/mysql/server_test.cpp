@@ -41,14 +41,9 @@ task<void> wait_in_vain(server& s) {
   EXPECT_TRUE(held.done());
   for (const duration d : {650ms, 1000ms, 1300ms}) {
     const time_point start = s.l.now();
-    const traffic before = waiter->sent();
     const auto got = co_await waiter->acquire(s.ask(0, d));
     EXPECT_TRUE(got.refused(refusal::deadline));
     EXPECT_GE(s.l.now() - start, d - 5ms);  // the server counts whole seconds in ticks of 4 ms
-    const bool fraction = d % 1s != 0s;
-    if (fraction) {
-      EXPECT_EQ(waiter->sent().commands - before.commands, 3U) << "SELECT, KILL, ROLLBACK";
-    }
     const std::string open = co_await s.transactions("COUNT(*)");
     EXPECT_EQ(open, "1") << "after " << d.count();
   }
@@ -69,15 +64,15 @@ TEST_F(server, a_wait_in_vain_leaves_nothing) {
   play(wait_in_vain);
 }
 
-task<void> wait_whole_seconds(server& s) {
+task<void> wait_without_kill(server& s) {
   const auto holder = co_await s.open(1);
   const auto waiter = co_await s.open(1);
   const auto held = co_await holder->acquire(s.ask(0, enough));
   EXPECT_TRUE(held.done());
   std::uint64_t commands = 0;
-  for (int n = 0; n < 10 && commands != 2; ++n) {  // a KILL is right if the server is 10 ms late
+  for (int n = 0; n < 10 && commands != 2; ++n) {  // a KILL is right if the server is late
     const traffic before = waiter->sent();
-    const auto got = co_await waiter->acquire(s.ask(0, 995ms));
+    const auto got = co_await waiter->acquire(s.ask(0, 300ms));
     EXPECT_TRUE(got.refused(refusal::deadline));
     commands = waiter->sent().commands - before.commands;
   }
@@ -86,9 +81,8 @@ task<void> wait_whole_seconds(server& s) {
   co_await waiter->close();
 }
 
-// MariaDB itself ends a wait of (almost) whole seconds: no KILL is sent.
-TEST_F(server, a_wait_of_whole_seconds_needs_no_kill) {
-  play(wait_whole_seconds);
+TEST_F(server, ends_a_wait_itself_so_that_no_kill_is_sent) {
+  play(wait_without_kill);
 }
 
 task<void> wait_and_expect_deadline(server& s, session& waiter, std::uint32_t client) {
@@ -110,7 +104,6 @@ task<void> wait_in_a_crowd(server& s) {
   co_await waiters->close();
 }
 
-// Many waits of one session that end together share one control connection.
 TEST_F(server, a_crowd_gives_up_together) {
   play(wait_in_a_crowd);
 }
@@ -183,7 +176,7 @@ task<std::string> count_held(server& s) {
 }
 
 // Deadlines that coincide with grants: a late KILL never hits the next statement, and a late grant
-// is given back.
+// is kept.
 TEST_F(server, grants_that_race_with_deadlines) {
   play([](server& s) { return sql::grants_race_deadlines(s, count_held); });
 }

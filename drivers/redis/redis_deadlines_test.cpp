@@ -1,5 +1,4 @@
-// Nothing new begins after a request's deadline; its grace is for answers. Observed at the server,
-// by the commands that arrive.
+// The deadline rule of harness/driver.hpp, observed by the commands that arrive at the server.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -71,7 +70,7 @@ struct attempt {
 
 task<void> acquire_once(loop& l, session& s, attempt& a) {
   const time_point start = l.now();
-  const request r{.lease = 10s, .deadline = start + soon, .grace = grace};
+  const request r{.lease = 10s, .deadline = start + soon, .grace = grace, .command_timeout = grace};
   a.ending = co_await s.acquire(r);
   a.took = l.now() - start;
 }
@@ -115,7 +114,7 @@ TEST_F(deadlines, hold_for_who_connects_again) {
   for (const lock_kind& k : kinds()) {
     if (!(std::string{k.topologies} + " ").starts_with("redis ")) continue;
     const attempt a = try_once(k, true, "CLIENT");
-    EXPECT_TRUE(a.ending.refused()) << k.name;
+    EXPECT_TRUE(a.ending.refused(refusal::deadline)) << k.name;
     EXPECT_LT(a.took, grace) << k.name;
     EXPECT_THAT(seen, Contains("CLIENT")) << k.name;
     EXPECT_THAT(seen, Each(testing::StrEq("CLIENT"))) << k.name;
@@ -149,7 +148,7 @@ struct late_answer {
   lock_kind kind;
   const char* slow;
   const char* answer;
-  const char* next;    // the next command of a lock without a deadline
+  const char* next;    // the last command of the sequence
   const char* ending;  // done, refused, doubt
 };
 
@@ -157,21 +156,22 @@ const char* ending_of(const outcome<grant>& o) {
   return o.done() ? "done" : o.refused() ? "refused" : "doubt";
 }
 
-// An answer within the grace counts, and no further command is sent.
-TEST_F(deadlines, hold_for_every_step) {
+TEST_F(deadlines, end_waiting_but_not_a_sequence_of_commands) {
   for (const late_answer& c : std::vector<late_answer>{
-           {setnx(), "SETNX", ":1\r\n", "", "done"},
-           {setnx(), "SETNX", ":0\r\n", "", "refused"},
-           {setnx_expire(), "SETNX", ":1\r\n", "EXPIRE", "doubt"},
+           {setnx(), "SETNX", ":1\r\n", "SETNX", "done"},
+           {setnx(), "SETNX", ":0\r\n", "SETNX", "refused"},
+           {setnx_expire(), "SETNX", ":1\r\n", "EXPIRE", "done"},
            {getset(), "SETNX", ":0\r\n", "GET", "refused"},
-           {lua(), "EVALSHA", "-NOSCRIPT No matching script\r\n", "EVAL", "refused"},
-           {redisson(), "EVALSHA", ":30000\r\n", "SUBSCRIBE", "refused"},
-           {redisson(), "EVALSHA", "$-1\r\n", "", "done"}}) {
+           {lua(), "EVALSHA", "-NOSCRIPT No matching script\r\n", "EVAL", "done"},
+           {redisson(), "EVALSHA", ":30000\r\n", "EVALSHA", "refused"},
+           {redisson(), "EVALSHA", "$-1\r\n", "EVALSHA", "done"}}) {
     const attempt a = try_once(c.kind, false, c.slow, c.answer);
     EXPECT_STREQ(ending_of(a.ending), c.ending) << c.kind.name << " " << c.answer;
     EXPECT_GE(a.took, soon) << c.kind.name;
     EXPECT_THAT(seen, Contains(c.slow)) << c.kind.name;
-    EXPECT_THAT(seen, Not(Contains(c.next))) << c.kind.name;
+    EXPECT_THAT(seen, Contains(c.next)) << c.kind.name;
+    EXPECT_THAT(seen, Not(Contains("SUBSCRIBE"))) << c.kind.name;
+    EXPECT_FALSE(a.ending.refused(refusal::unavailable)) << c.kind.name;
   }
 }
 

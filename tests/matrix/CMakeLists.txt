@@ -1,4 +1,5 @@
-set(common SOURCES ../combinations/python_test.cpp LONG DEFINES SCRIPT="tests/matrix/matrix_test.py")
+set(common SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/matrix/matrix_test.py")
 end_to_end_test(matrix_sample_test ${common} ARGUMENT="Sample" LABELS server /tests/matrix/)
 end_to_end_test(matrix_overload_test ${common} ARGUMENT="Overload" LABELS server /tests/matrix/)
 end_to_end_test(matrix_pairs_test ${common} ARGUMENT="AllPairs" LABELS extended /tests/matrix/)

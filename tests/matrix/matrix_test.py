@@ -46,6 +46,8 @@ def problems_of(job, run, timeline):
         yield f"stuck or leaked keys: {verdict['progress']}"
     if lacks_grants(job, run, timeline):
         yield f"no grant in the second half, {counts['granted']} in all"
+    if counts["refused_busy"] and not (job.get("options") or run["deadlocks"]):
+        yield f"refused before the timeout: {counts['refused_busy']}"
     if job.get("renew") and counts["granted"] > 1 and not counts["renewals"]:
         yield "no renewal"
     ended = sum(counts[name] for name in ENDINGS + FAILURES[:3])
@@ -65,6 +67,16 @@ class Matrix(support.Case):
             subprocess.run([support.ROOT / "deploy/conda-mysql"], check=True, capture_output=True)
         return support.Servers(topology)
 
+    def play_once(self, job, url):
+        """Returns run.json and the rows of the timeline."""
+        out = Path(tempfile.mkdtemp(dir=self.path))
+        (out / "job.yaml").write_text(json.dumps(job | {"seed": SEED}))
+        done = self.call("run", out / "job.yaml", "--on", url, "--out", out / "runs")
+        self.assertNotEqual(done.returncode, 2, done.text)
+        [run] = self.runs(out)
+        [timeline] = out.glob("**/timeline.jsonl")
+        return run, [json.loads(line) for line in timeline.read_text().splitlines()]
+
     def play(self, job, servers):
         """Returns the run and its problems.
 
@@ -76,14 +88,7 @@ class Matrix(support.Case):
             hosts = [f"127.0.0.1:{port}" for port in servers.ports.values()]
             url = support.with_query(url, "nat=" + ",".join(f"{h}>{h}" for h in hosts))
         for _ in range(3):
-            out = Path(tempfile.mkdtemp(dir=self.path))
-            (out / "job.yaml").write_text(json.dumps(job | {"seed": SEED}))
-            done = self.call("run", out / "job.yaml", "--on", url, "--out", out / "runs")
-            if done.returncode == 2:
-                return None, [done.text]
-            [run] = self.runs(out)
-            [timeline] = out.glob("**/timeline.jsonl")
-            rows = [json.loads(line) for line in timeline.read_text().splitlines()]
+            run, rows = self.play_once(job, url)
             problems = list(problems_of(job, run, rows))
             if len(problems) == 1 and lacks_grants(job, run, rows):
                 job = job | {"stop": {"duration": f"{round(5 * run['run']['window_s'])}s"}}
@@ -92,14 +97,14 @@ class Matrix(support.Case):
         return run, problems
 
     def check(self, topology, jobs):
-        """Plays a dict of jobs on one set of servers, and returns their runs under the same keys."""
+        """Plays a dict of jobs on one set of servers, and returns a dict of their runs."""
         runs = {}
         with self.start_servers(topology) as servers, ThreadPoolExecutor(RUNS_AT_ONCE) as pool:
-            results = pool.map(lambda job: self.play(job, servers), jobs.values())
-            for (name, job), (run, problems) in zip(jobs.items(), results, strict=True):
-                runs[name] = run
-                print(name, run and f"{run['tps']:.1f}/s", *problems, flush=True)
+            results = {name: pool.submit(self.play, job, servers) for name, job in jobs.items()}
+            for name, job in jobs.items():
                 with self.subTest(name, seed=SEED):
+                    runs[name], problems = results[name].result()
+                    print(name, f"{runs[name]['tps']:.1f}/s", *problems, flush=True)
                     self.assertFalse(problems, f"on local:{topology}, the job {json.dumps(job)}")
             with self.subTest("leftovers", topology=topology):
                 self.assertIn("Nothing to remove", self.call("clean", servers.url).text)
@@ -139,24 +144,16 @@ class Overload(Matrix):
                 "hold": "20ms", "wait": wait, "rtt": rtt, "warmup": "1s", "floor": "0s",
                 "command_timeout": "10s", "stop": {"duration": "3s"}}
 
-    def check_against_patient_clients(self, topology, lock):
-        """Clients that give up must not slow the lock down. The three runs share the machine."""
-        runs = self.check(topology, {
-            "patient": self.job(lock, clients=4, wait="20s"),
-            "10 ms": self.job(lock),
-            "1 ms": self.job(lock, rtt="1ms", clients=100, wait="100ms")})
-        for name in ("10 ms", "1 ms"):
-            self.assertGreater(runs[name]["counts"]["refused_deadline"], 0, name)
-            self.assertGreater(runs[name]["tps"], runs["patient"]["tps"] / 2, name)
-
-    def test_mariadb_row_lock(self):
-        self.check_against_patient_clients("mysql", "mysql/for_update")
-
-    def test_mysql_row_lock(self):
-        self.check_against_patient_clients(conditions.MYSQL, "mysql/for_update")
-
-    def test_mysql_user_lock(self):
-        self.check_against_patient_clients(conditions.MYSQL, "mysql/get_lock")
+    def test_clients_that_give_up_do_not_stop_a_mysql_lock(self):
+        locks = ("mysql/for_update", "mysql/get_lock")
+        jobs = {f"{lock},10ms": self.job(lock) for lock in locks}
+        jobs |= {f"{lock},1ms": self.job(lock, "1ms", 100, "100ms") for lock in locks}
+        for topology in ("mysql", conditions.MYSQL):
+            runs = self.check(topology, jobs).values()
+            # The server ends the waits. Its counters cover all the runs that overlap.
+            kills = max(run["cost_per_acquire"]["server"]["cmd.kill"] for run in runs)
+            timeouts = sum(run["counts"]["refused_deadline"] for run in runs)
+            self.assertLess(kills, timeouts / 2, topology)
 
     def test_a_timeout_does_not_cut_a_sequence(self):
         for backend, locks in (("redis", ("setnx_expire", "getset", "redisson_multi")),
@@ -164,9 +161,26 @@ class Overload(Matrix):
             self.check(backend, {f"{lock},{rtt}": self.job(f"{backend}/{lock}", rtt)
                                  for lock in locks for rtt in ("1ms", "10ms")})
 
+    def test_a_release_outlasts_a_long_queue_for_the_pool(self):
+        queue = {"keys": "own", "connections": "pool(1)", "command_timeout": "2s",
+                 "give_up_after": "30s", "warmup": "0s", "stop": {"duration": "1s"}}
+        for lock in ("redis/redisson", "mysql/unique_key"):
+            job = self.job(lock, "100ms", 28, "5s") | queue
+            with support.Servers(lock.split("/")[0]) as servers:
+                run, _ = self.play_once(job, servers.url)
+            self.assertEqual(run["verdict"]["errors"]["texts"], [], lock)
+            self.assertGreater(run["durations"]["release"]["max_ns"], 2e9, lock)
+
     def test_etcd_lock_service_times_out_while_it_holds_another_key(self):
         job = self.job("etcd/lock_service", "1ms") | {"keys": "uniform(6)", "keys_per_attempt": 2}
         self.check("etcd", {"two keys": job})
+
+    def test_the_server_is_not_blamed_if_no_attempt_has_time_for_all_its_requests(self):
+        job = self.job("redis/redisson_multi", "40ms", 4, "1ms")
+        with support.Servers("redis") as servers:
+            run, problems = self.play(job | {"stop": {"duration": "6s"}}, servers)
+        self.assertEqual(problems, [])
+        self.assertEqual(run["verdict"]["bottleneck"]["message"]["id"], "bottleneck_no_grant")
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include <fstream>
 
 #include "deploy/local/ports.hpp"
+#include "drivers/mysql/connection/killer.hpp"
 #include "tests/mysql/environment.hpp"
 
 namespace lockmark::mysql {
@@ -51,11 +52,6 @@ struct balancer : environment {
 // The waiter reaches the first server and its KILL the second, where a query of the same account
 // runs under the waiter's connection id.
 TEST_F(balancer, kill_spares_a_foreign_connection_with_the_same_id) {
-  const auto direct = make(for_update(), first_url);
-  finish(direct->prepare(l, deadline()));
-  const auto holder = open(*direct);
-  ASSERT_TRUE(finish(holder->acquire(within(20s))).done());
-
   const endpoint first = read_servers(first_url).hosts[0];
   const endpoint second = read_servers(second_url).hosts[0];
   traffic unused;
@@ -70,22 +66,33 @@ TEST_F(balancer, kill_spares_a_foreign_connection_with_the_same_id) {
   while (foreign.id() < observer.id() + 1) reconnect(foreign, second);
   foreign.send("SELECT GET_LOCK('gate', 60)");
 
-  const auto balanced = make(for_update(), url);
-  const auto waiter = open(*balanced);
+  const endpoint balanced = read_servers(url).hosts[0];
+  connection waiter{l, unused};
+  reconnect(waiter, balanced);
+  killer waits{l, unused, ""};
+  finish(waits.tag(waiter, deadline()));
   ASSERT_EQ(finish(observer.query("SELECT MAX(ID) FROM information_schema.PROCESSLIST", deadline()))
                 .scalar(),
             std::to_string(foreign.id()));
-  EXPECT_FALSE(finish(waiter->acquire(within(300ms))).done());
+  EXPECT_EQ(finish(waits.wait(waiter, "SELECT SLEEP(3)", within(1ms))).scalar(), "0");
   gate.quit();
   EXPECT_EQ(finish(foreign.take(deadline())).scalar(), "1") << "the foreign query was killed";
 
-  // From now on the statement's time limit ends the wait, without KILL.
-  EXPECT_TRUE(finish(waiter->acquire(within(1200ms))).refused(refusal::deadline));
+  // After one KILL has failed, no other is sent.
+  EXPECT_EQ(finish(waits.wait(waiter, "SELECT SLEEP(1)", within(1ms))).scalar(), "0");
   EXPECT_EQ(sql("SHOW GLOBAL STATUS LIKE 'Com_kill'", second_server()), "Com_kill\t1");
-  EXPECT_NE(sql("SHOW GLOBAL STATUS LIKE 'Max_statement_time_exceeded'"),
-            "Max_statement_time_exceeded\t0");
-  finish(waiter->close());
-  finish(holder->close());
+}
+
+TEST_F(balancer, kill_ends_a_statement_without_a_time_limit_on_a_single_server) {
+  start({&first_server()});
+  const endpoint balanced = read_servers(url).hosts[0];
+  traffic unused;
+  connection waiter{l, unused};
+  reconnect(waiter, balanced);
+  killer waits{l, unused, ""};
+  finish(waits.tag(waiter, deadline()));
+  EXPECT_FALSE(finish(waits.wait(waiter, "SELECT SLEEP(600)", within(1s))).unknown);
+  EXPECT_EQ(finish(waiter.query("SELECT 7", deadline())).scalar(), "7");
 }
 
 TEST_F(balancer, doctor_fails_and_leaves_no_table) {

@@ -24,7 +24,7 @@ fake::script firewall(const fake::reply& rejection) {
     }
     if (has("sql_notes")) return {fake::error(1193, "Unknown system variable 'sql_notes'")};
     if (has("sql_big_selects")) return {fake::error(1227, "Access denied")};
-    if (has("WAIT")) return {fake::result({"r"}, {{"0"}}), 10, 100ms};
+    if (has("MAX_EXECUTION_TIME(")) return {fake::result({"r"}, {{"0"}}), 10, 100ms};
     return {has("@@global.read_only") ? fake::result({"r"}, {{"0"}}) : fake::ok()};
   };
   return s;
@@ -41,7 +41,7 @@ task<void> run_without_introspection(loop& l, driver& d) {
   const auto s = co_await d.open(l, who, l.now() + 20s);
   const request r{.deadline = l.now() + 300ms, .grace = 20s};
   const outcome<grant> late = co_await s->acquire(r);
-  EXPECT_TRUE(late.refused(refusal::deadline));
+  EXPECT_TRUE(late.done());
   co_await s->close();
   co_await d.wipe(l, l.now() + 20s);
 }

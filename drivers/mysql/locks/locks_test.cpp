@@ -191,7 +191,7 @@ task<void> get_in_fractions(server& s) {
   EXPECT_TRUE(held.done());
   for (const duration d : {650ms, 1200ms}) {
     std::uint64_t commands = 0;
-    for (int n = 0; n < 10 && commands != 1; ++n) {  // a KILL is right if the server is 10 ms late
+    for (int n = 0; n < 10 && commands != 1; ++n) {  // a KILL is right if the server is late
       const time_point start = s.l.now();
       const traffic before = b->sent();
       const auto got = co_await b->acquire(s.ask(0, d));

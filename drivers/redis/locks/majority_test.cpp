@@ -27,7 +27,7 @@ TEST(majority, votes) {
   EXPECT_EQ(vote_of(outcome<nothing>{nothing{}}, false), no);
   EXPECT_EQ(vote_of(outcome<nothing>{refusal::not_owner}, true), no);
   EXPECT_EQ(vote_of(outcome<nothing>{refusal::unavailable}, true), unasked);
-  EXPECT_EQ(vote_of(outcome<nothing>{refusal::deadline}, true), unasked);
+  EXPECT_EQ(vote_of(outcome<nothing>{refusal::deadline}, true), vote::queued);
   EXPECT_EQ(vote_of(outcome<nothing>{doubt::deadline}, true), late);
   EXPECT_EQ(vote_of(outcome<nothing>{doubt::connection_lost}, true), lost);
 }

@@ -137,6 +137,8 @@ inline std::string usual_answer(const fake_server::command& c) {
   }
   if (c[0] == "CONFIG") return "*2\r\n" + as_text(c.at(2)) + as_text("0");
   if (c[0] == "TIME") return "*2\r\n" + as_text("1700000000") + as_text("0");
+  if (c[0] == "EXPIRE") return ":1\r\n";
+  if (c[0] == "GET") return "$-1\r\n";
   if (c[0] == "SETNX" || c[0] == "DEL" || c[0].starts_with("EVAL")) return ":1\r\n";
   return "+OK\r\n";
 }

@@ -97,8 +97,7 @@ inline task<void> race_on(server_fixture& s, session& in, std::uint32_t client, 
   while (s.l.now() < r.end && (r.granted <= 100 || r.refused <= 100)) {
     const auto got = co_await in.acquire(s.ask(0, 3ms, client));
     if (!got.done()) {
-      // A try that begins after its 3 ms, on a busy machine, asks nobody.
-      const bool late = got.refused(refusal::deadline) || got.refused(refusal::unavailable);
+      const bool late = got.refused(refusal::deadline);
       r.refused += late;
       r.wrong += !late;
       continue;
