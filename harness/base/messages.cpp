@@ -19,21 +19,21 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"incomplete", "incomplete", "未完成"},
     sentence{"incomplete_because", "incomplete: {}", "未完成：{}"},
     sentence{"bottleneck_hot_key",
-             "a hot key: clients spent {} % of their time queuing for keys, mostly for {}. Split "
+             "a hot key: attempts spent {} % of their time queuing for keys, mostly for {}. Split "
              "that key or hold it for less time",
-             "热点键：客户端有 {} % 的时间在排队等待键，主要是 {}。请拆分该键或缩短持有时间"},
+             "热点键：尝试有 {} % 的时间在排队等待键，主要是 {}。请拆分该键或缩短持有时间"},
     sentence{"bottleneck_hot_keys",
-             "hot keys: clients spent {} % of their time queuing for keys. Use more keys or hold "
+             "hot keys: attempts spent {} % of their time queuing for keys. Use more keys or hold "
              "them for less time",
-             "热点键：客户端有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
+             "热点键：尝试有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
     sentence{"bottleneck_full_keys",
              "hot keys: they were held {} % of the time, so more clients would only wait. Use more "
              "keys or hold them for less time",
              "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请增加键的数量或缩短持有时间"},
     sentence{"bottleneck_slow_on_hot_key",
-             "slow calls on a hot key: clients spent {} % of their time queuing for keys. Even "
+             "slow calls on a hot key: attempts spent {} % of their time queuing for keys. Even "
              "without other load, an acquire takes {} and a release {}",
-             "热点键上的调用缓慢：客户端有 {} % 的时间在排队等待键。"
+             "热点键上的调用缓慢：尝试有 {} % 的时间在排队等待键。"
              "即使没有其他负载，加锁也需要 {}，释放需要 {}"},
     sentence{"bottleneck_slow_acquire",
              "slow calls: every acquire is slow. Even without other load it takes {}, and a "
@@ -102,17 +102,17 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_server_disk", "the server's disk, which spent {} % of the time in fsync",
              "服务器磁盘，有 {} % 的时间用于 fsync"},
     sentence{"bottleneck_server",
-             "the server or the network: clients spent {} % of their time waiting for replies, and "
-             "the server does not report its CPU use",
-             "服务器或网络：客户端有 {} % 的时间在等待回复，而服务器未报告其 CPU 使用率"},
+             "the server or the network: attempts spent {} % of their time waiting for replies, "
+             "and the server does not report its CPU use",
+             "服务器或网络：尝试有 {} % 的时间在等待回复，而服务器未报告其 CPU 使用率"},
     sentence{"bottleneck_slower_under_load",
              "unknown: acquiring a free key takes {} under this load and {} alone, but no resource "
              "that lockmark measures was saturated",
              "未知：在此负载下获取空闲键需要 {}，单独获取需要 {}，但 lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_unheld_keys",
-             "unknown: clients spent {} % of their time waiting for contended keys, but these were "
-             "hardly ever held. An acquire may return late, or a release take effect late",
-             "未知：客户端有 {} % 的时间在等待有争用的键，但这些键几乎未被持有。"
+             "unknown: attempts spent {} % of their time waiting for contended keys, but these "
+             "were hardly ever held. An acquire may return late, or a release take effect late",
+             "未知：尝试有 {} % 的时间在等待有争用的键，但这些键几乎未被持有。"
              "加锁调用可能返回过晚，或释放生效过晚"},
     sentence{"bottleneck_clients_slow_down",
              "too few clients for this rate, but more may not help: an acquire takes {} under this "
@@ -124,9 +124,9 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_unknown", "unknown: no resource that lockmark measures was saturated",
              "未知：lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_pool",
-             "the connection pool: clients spent {} % of their time waiting for one of {} "
+             "the connection pool: attempts spent {} % of their time waiting for one of {} "
              "connections. Raise the size in connections=pool(SIZE)",
-             "连接池：客户端有 {} % 的时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
+             "连接池：尝试有 {} % 的时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
     sentence{"bottleneck_clients",
              "too few clients: nothing was saturated with {}. Raise --clients for more TPS",
              "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
@@ -169,6 +169,10 @@ constexpr auto sentences = std::to_array<sentence>({
              "an outage: no lock was granted for {} s although clients were waiting. The server "
              "stalled, or a key stayed locked",
              "服务中断：虽有客户端等待，{} s 内未授予任何锁。服务器停顿，或键一直未释放"},
+    sentence{"bottleneck_no_grant",
+             "no attempt succeeded for {} s, although the server kept replying. The wait timeout "
+             "is too short for this load, or a key stayed locked",
+             "服务器一直有响应，但 {} s 内没有尝试成功。等待超时对该负载过短，或键一直未释放"},
     sentence{"too_few_clients",
              "the load was not delivered: too few clients ({}) for {}/s; use --clients {}",
              "负载未达到：{} 个客户端不足以发出每秒 {} 次尝试；请使用 --clients {}"},
@@ -372,7 +376,7 @@ constexpr auto sentences = std::to_array<sentence>({
              "进程间通信占用了 {} % 的时间，客户端单独运行会更快；任务的设置 '{}' 要求每次调用都单独发送请求"},
     sentence{"late_plan",
              "the external client waited for planned cycles for {} % of the time",
-             "外部客户端有 {} % 的时间在等待预先规划的周期"},
+             "外部尝试有 {} % 的时间在等待预先规划的周期"},
     sentence{"grants_without_requests",
              "the median acquire took {} ns, which is too short for a request to the server; check "
              "for a forgotten await",

@@ -113,6 +113,16 @@ TEST_F(busy_clients, have_an_outage_between_stages_only_if_they_were_refused) {
   EXPECT_EQ(advice(), "bottleneck_stall");
 }
 
+TEST_F(busy_clients, do_not_blame_a_server_that_kept_replying) {
+  r.window_ns = 10'000'000'000;
+  r.found.longest_gap_ns = 5'000'000'000;
+  r.totals.counts[counter::refused_deadline] = 10;
+  r.totals.failed_service.times.record(100'000'000, false, 9);
+  EXPECT_EQ(advice(), "bottleneck_no_grant");
+  r.totals.failed_service.times.record(5'000'000'000, false);
+  EXPECT_EQ(advice(), "bottleneck_stall");
+}
+
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
   r.verdict.valid = r.verdict.saturated = true;

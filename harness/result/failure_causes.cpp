@@ -64,6 +64,15 @@ bool job_explains_gap(const result& r, double stall_ns) {
   return !r.job.stages.empty() || (was_held && r.totals.counts[counter::granted] == 0);
 }
 
+// A built-in lock times out only after a reply, so a stall would have failed or prolonged a call.
+bool server_kept_replying(const result& r) {
+  const stats::histogram failed = r.totals.failed_service.times.both();
+  const std::int64_t longest_ns = std::max(
+      {failed.max_ns(), r.totals[series::service].max_ns(), r.totals[series::release].max_ns()});
+  return !r.client && r.job.faults.empty() && r.totals.errors.total() == 0 && !failed.empty() &&
+         2 * longest_ns < r.found.longest_gap_ns;
+}
+
 }  // namespace
 
 bool has_hung(const result& r) {
@@ -164,7 +173,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
                                                  : static_cast<double>(r.job.clients_in_all());
   const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
   if (waiting * stall_ns < notable_share * all_ns) return std::nullopt;
-  return outage("bottleneck_stall");
+  return outage(server_kept_replying(r) ? "bottleneck_no_grant" : "bottleneck_stall");
 }
 
 }  // namespace lockmark::run

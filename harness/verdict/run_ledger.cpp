@@ -18,6 +18,12 @@ constexpr double least_usual_success = 0.9;
 constexpr std::uint64_t attempts_of_shut_out_client = 3;
 constexpr std::uint64_t grants_beside_shut_out_client = 50;
 
+// Two digits, which neither round up to least_usual_success nor down to zero.
+std::string success_percent(double share) {
+  const double percent = 100 * share;
+  return fmt::format("{:.2g}", percent < 10 ? percent : std::floor(percent));
+}
+
 // Reads the evidence in a run.json. A field that an older format lacks is null, and the checks that
 // did not exist then are no obligations of such a run.
 class run_evidence {
@@ -284,9 +290,8 @@ class run_evidence {
     if (success.is_null()) {
       found_.leave_open(kind::advisory, {"verdict_absent_operation", {name}});
     } else if (success < least_usual_success) {
-      const double percent = std::floor(100 * success.get<double>());
       found_.refute(kind::advisory,
-                    {"verdict_few_of_operation", {name, fmt::format("{:.0f}", percent)}});
+                    {"verdict_few_of_operation", {name, success_percent(success.get<double>())}});
     }
   }
 
@@ -306,8 +311,7 @@ class run_evidence {
   std::optional<message> unserved_clients() const {
     if (const auto& success = at("/success_rate");
         success.is_number() && success < least_usual_success) {
-      const double percent = std::floor(100 * success.get<double>());
-      return message{"verdict_few_granted", {fmt::format("{:.0f}", percent)}};
+      return message{"verdict_few_granted", {success_percent(success.get<double>())}};
     }
     if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
     if (has_shut_out_client()) return message{"verdict_shut_out", {}};
