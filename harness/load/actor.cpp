@@ -65,6 +65,7 @@ void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
 }
 
 void actor::begin_uncounted() {
+  count_overrun(current_time());
   stage_.note_uncounted(plan_.operation, intended_, current_time(), true);
   reset_attempt(current_time(), lateness::timer);
   if (std::exchange(counted_, false)) gauges::add(stage_.gauges.awaited, -1);
@@ -383,7 +384,11 @@ void actor::finish(time_point at) {
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
   if (waiting_) end_wait(at);
   if (!started_) failed_at_ = at;
-  const counter how = ending_ == ending::refused
+  // The end of the run stopped its retries, so it was neither refused nor out of time.
+  const bool is_unfinished = hurry_ && ending_ == ending::refused && refusal_ == refusal::busy &&
+                             stage_.job.retry.kind != config::retry_policy::shape::none;
+  const counter how = is_unfinished ? counter::in_flight_at_end
+                      : ending_ == ending::refused
                           ? counter_of(refused_early_ ? refusal::busy : refusal_)
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;

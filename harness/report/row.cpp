@@ -243,11 +243,11 @@ bool has_refused_percentile(const row& r) {
 
 std::string grants_text(const row& r, std::string_view separator) {
   std::vector<std::string> parts;
-  for (const char* name : {"p50", "p99", "max"}) {
+  for (const char* name : {"p50", "p99"}) {
     const std::string metric = fmt::format("granted_{}", name);
     if (r[metric].value) parts.push_back(fmt::format("{} {}", name, r.cell(metric)));
   }
-  return parts.empty() ? "none" : joined(parts, {}, separator);
+  return parts.empty() ? "too few" : joined(parts, {}, separator);
 }
 
 std::uint64_t token_findings(const json& content) {

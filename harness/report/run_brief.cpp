@@ -169,7 +169,7 @@ class brief_entries {
     copy_numbers("rate").label = "TPS";
     copy_numbers("success").label = "success rate";
     entries_.push_back({"latency", {latency_text(row_)}});
-    if ((has_refused_percentile(row_) || row_["p50"].censored) && row_["granted_max"].value) {
+    if ((has_refused_percentile(row_) || row_["p50"].censored) && row_["granted_p50"].value) {
       entries_.push_back({"grants only", {grants_text(row_, "   ")}});
     }
     if (!histogram.empty()) entries_.push_back({"", {histogram}, tone::plain, when_short::omit});

@@ -241,7 +241,7 @@ json data_of(const json& content, const row& r) {
   data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(content, r);
   data["cause"] = fault_at_violation(content);
   data["success"] = success_text(content, r);
-  const bool has_both = (has_refused_percentile(r) || r["p50"].censored) && r["granted_max"].value;
+  const bool has_both = (has_refused_percentile(r) || r["p50"].censored) && r["granted_p50"].value;
   data["grants_text"] = has_both ? json(grants_text(r, "  ")) : json();
   data["rate"] = rate_text_of(content, r);
   data["bound"] = r.bound && r.affected.tail;

@@ -25,7 +25,7 @@ constexpr std::string_view csv_column_order =
     "complete,reasons,run,runs,tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
     "bound_metrics,connections,reimplementation,sweep,measured,name,client_file,safety_declared,"
     "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
-    "limits,granted_p50_ns,granted_p99_ns,granted_max_ns,late_grants,refused_metrics";
+    "limits,granted_p50_ns,granted_p99_ns,late_grants,refused_metrics";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {

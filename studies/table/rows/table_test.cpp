@@ -122,7 +122,7 @@ TEST(table, csv) {
             "bound_metrics,connections,reimplementation,sweep,measured,"
             "name,client_file,safety_declared,started_utc,cpu,server_version,client_version,"
             "lockmark_version,grade,headline,command_grade,limits,granted_p50_ns,granted_p99_ns,"
-            "granted_max_ns,late_grants,refused_metrics\r");
+            "late_grants,refused_metrics\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
