@@ -163,6 +163,15 @@ class Extended(Measuring):
         self.assertEqual(p50["not_granted"], {"baseline": False, "candidate": True})
         self.assertLess(p50["candidate"], 5000 * MS)
 
+    def test_a_gate_shows_no_gain_for_timing_out_quickly(self):
+        done = self.call("gate", "contended", "--on", "memory:", "--hold", "20ms", "--baseline",
+                         "wait=10s", "--candidate", "wait=2ms", "--metrics", "p50,success_rate",
+                         "--out", "gate")
+        [file] = self.path.glob("gate/**/gate.json")
+        p50 = json.loads(file.read_text())["metrics"][0]
+        self.assertTrue(p50["not_granted"]["candidate"], done.text)
+        self.assertFalse(p50["change_known"])
+
 
 if __name__ == "__main__":
     main()

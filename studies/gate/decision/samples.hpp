@@ -18,8 +18,8 @@ struct value_doubt {
   bool may_be_better = false;  // the load generator was the bottleneck
   bool may_be_worse = false;   // attempts timed out
   std::string why{};           // a predicate; empty if the value was measured
-  // Set for a percentile among attempts that failed well before their timeout. So that failing
-  // quickly cannot win, the block's value is then the timeout, which must not be shown.
+  // Set for a percentile among attempts that failed. So that failing quickly cannot win, the
+  // block's value is then about the timeout, which must not be shown.
   std::optional<double> observed{};
 };
 

@@ -56,7 +56,7 @@ struct finding {
   bool is_change_known = true;   // false if both sides were only bounds in every pair
   bool is_cut_short = false;     // undecided, because something else ended the session
   std::optional<rarity> missed;  // of a pooled metric
-  // The percentile falls among attempts that failed early, so the side's value is only a bound.
+  // The percentile falls among attempts that failed, so the side's value is only a bound.
   bool baseline_not_granted = false;
   bool candidate_not_granted = false;
 };

@@ -71,9 +71,9 @@ std::uint64_t violations_in(const std::vector<round_blocks>& side) {
   return sum;
 }
 
-// The blocks of a side whose percentile falls among early failures, if they determine its value.
-std::vector<value_doubt> early_failures(const metric& m, std::size_t index, double value,
-                                        const std::vector<round_blocks>& side) {
+// The blocks of a side whose percentile falls among failures, if they determine its value.
+std::vector<value_doubt> failed_blocks(const metric& m, std::size_t index, double value,
+                                       const std::vector<round_blocks>& side) {
   std::vector<value_doubt> found;
   bool is_reached = false;
   for (const round_blocks& r : side) {
@@ -88,11 +88,23 @@ std::vector<value_doubt> early_failures(const metric& m, std::size_t index, doub
   return found;
 }
 
-// Early failures were ranked like timeouts. Nobody waited that long, so the finding reports an
-// observed lower bound instead, and no size of the change.
+bool has_failed_block(std::size_t index, const std::vector<round_blocks>& side) {
+  const auto has_failed = [index](const block& b) {
+    return doubt_in(b, index).observed.has_value();
+  };
+  return std::ranges::any_of(
+      side, [&](const round_blocks& r) { return std::ranges::any_of(r, has_failed); });
+}
+
+// Failures were ranked by their timeout, which is not a latency. The finding reports an observed
+// lower bound instead, and no size of a change that was estimated from such blocks.
 void report_observed_times(finding& f, std::size_t index, const samples& all) {
-  const auto of_baseline = early_failures(f.of, index, f.baseline, all.baseline);
-  const auto of_candidate = early_failures(f.of, index, f.candidate, all.candidate);
+  const auto of_baseline = failed_blocks(f.of, index, f.baseline, all.baseline);
+  const auto of_candidate = failed_blocks(f.of, index, f.candidate, all.candidate);
+  if (!f.of.is_pooled() &&
+      (has_failed_block(index, all.baseline) || has_failed_block(index, all.candidate))) {
+    f.is_change_known = false;
+  }
   if (of_baseline.empty() && of_candidate.empty()) return;
   const auto least = [](const std::vector<value_doubt>& blocks) {
     return std::max(1.0, std::ranges::min(blocks, {}, &value_doubt::observed).observed.value_or(0));

@@ -151,6 +151,7 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
     d.why = fmt::format("has this percentile among {} attempts (grants: {})",
                         r.refused ? "refused" : "failed", report::grants_text(report::row_of(own)));
   } else if (r.censored) {
+    if (f.q > 0 && !has_bounded_percentiles(run)) d.observed = r.value;
     d.why = fmt::format("has only a lower bound ({}), because {}", report::cell_text(f, r),
                         has_bounded_percentiles(run) ? "it was too slow to make enough attempts"
                                                      : "too many attempts were not granted");

@@ -83,7 +83,7 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
                std::string_view who, pairing how = pairing::paired);
 
 // Text for people: "62.1 us", "15,200/s", "99.98 %", "2.000".
-// A percentile among early failures has no time to show.
+// A percentile among failures has no time to show.
 std::string value_text(std::string_view metric, double value, bool not_granted = false);
 
 // Identifies a machine: name, kernel, CPU model and cores.
