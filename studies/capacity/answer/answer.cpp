@@ -258,6 +258,7 @@ answer answer_from_search(const findings& f, const deployment& d) {
   if (unconfirmed && (unconfirmed->is == verdict::no || f.search.ended_as(search_ending::no_rate)))
     return *unconfirmed;
   if (auto failing = answer_from_failures(f.search)) return *failing;
+  if (auto refused = answer_from_refusals(f.search, d.wanted_per_s)) return *refused;
   const std::optional<rate_interval> limit = f.search.limit();
   if (limit && d.wanted_per_s > limit->high) {
     answer a = answer_above_limit(f, d, *limit);

@@ -186,6 +186,25 @@ std::optional<answer> answer_from_failures(const search_findings& search) {
   return failures_answer(all.share());
 }
 
+std::optional<answer> answer_from_refusals(const search_findings& search, double wanted_per_s) {
+  constexpr double fewest_failures = 10;
+  constexpr double allowed = 1 - enough_granted;
+  const auto shows_it = [=](const probed& step) {
+    return step.what.rate_per_s <= wanted_per_s && misses_only_grants(step.found);
+  };
+  const failed_requests seen = failures_up_to(search, wanted_per_s);
+  // A single step may have met an outage.
+  if (std::ranges::count_if(search.probes, shows_it) < 2 || seen.failed < fewest_failures ||
+      seen.share() < 2 * allowed) {
+    return std::nullopt;
+  }
+  return answer{verdict::no, "failures",
+                fmt::format("At this rate and below, {} of the requests were refused or timed out, "
+                            "and only {} may.",
+                            percent_text(seen.share()), percent_text(allowed)),
+                "Let clients retry or wait longer, or use more keys."};
+}
+
 std::optional<answer> answer_from_warm_up(const search_findings& search) {
   const std::optional<warm_up> found = find_warm_up(search.probes);
   if (!found) return std::nullopt;

@@ -26,4 +26,7 @@ std::optional<answer> answer_from_warm_up(const search_findings& search);
 // Why no rate was confirmed, if the server gets slower or stalls periodically.
 std::optional<answer> answer_from_instability(const findings& f);
 
+// NO if the latency was fine up to the wanted rate, but clearly too few requests were granted.
+std::optional<answer> answer_from_refusals(const search_findings& search, double wanted_per_s);
+
 }  // namespace lockmark::capacity

@@ -70,6 +70,12 @@ double step_sample::rare_stall_s() const {
   return longest_s >= shortest_s && stalled_s() <= most_stalls * longest_s ? longest_s : 0;
 }
 
+bool misses_only_grants(const probe_result& r) {
+  const auto is_met = [](const probe_result::against& o) { return o.late.share <= o.allowed; };
+  return r.granted_share < enough_granted && !could_not_keep_up(r) && !r.objectives.empty() &&
+         std::ranges::all_of(r.objectives, is_met);
+}
+
 step_sample sample_of(double rate_per_s, const probe_result& r, std::size_t objective) {
   const probe_result::against& o = r.objectives[objective];
   step_sample s{

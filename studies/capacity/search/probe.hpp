@@ -73,4 +73,7 @@ struct step_sample {
 
 step_sample sample_of(double rate_per_s, const probe_result& r, std::size_t objective);
 
+// Whether the step kept up and met every latency objective, but too many of its requests failed.
+bool misses_only_grants(const probe_result& r);
+
 }  // namespace lockmark::capacity

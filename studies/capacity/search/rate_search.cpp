@@ -123,6 +123,12 @@ outcome rate_search::tell(const probe_result& r, double took_s) {
   spent_s_ += took_s;
   highest_per_s_ = std::max(highest_per_s_, done.rate_per_s);
   for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(done, r, i));
+  // Confirming the share of granted requests takes as many attempts as the matching percentile.
+  if (misses_only_grants(r)) {
+    const objective granted{.quantile = enough_granted};
+    attempts_needed_ = std::max(attempts_needed_, static_cast<double>(granted.attempts_needed()));
+    is_limited_by_grants_ = true;
+  }
   const bool is_block = done.phase == search_phase::confirm;
   if (is_block && confirmation_) confirmation_->add(r);
   if (wanted_ && !has_met_wanted_.has_value()) {

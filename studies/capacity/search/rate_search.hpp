@@ -112,6 +112,7 @@ class rate_search {
   double failed_per_s_ = HUGE_VAL;            // the rate of the last abandoned confirmation
   bool is_confirming_ = false;
   bool is_confirmed_ = false;
+  bool is_limited_by_grants_ = false;  // see misses_only_grants()
   double spent_s_ = 0;
   double highest_per_s_ = 0;
   bool anything_held_ = false;

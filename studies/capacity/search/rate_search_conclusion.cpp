@@ -86,7 +86,8 @@ search_conclusion rate_search::conclusion() const {
   }
   conclude_floor(c);
   if (c.ending == search_ending::no_rate) return c;
-  conclude_limit(c);
+  // Short steps without a failure would put such a limit far too high.
+  if (c.confirmed_per_s || !is_limited_by_grants_) conclude_limit(c);
   if (!c.confirmed_per_s) explain_failure(c);
   return c;
 }

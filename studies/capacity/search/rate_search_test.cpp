@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdint>
 #include <functional>
+#include <random>
 #include <vector>
 
 #include "studies/capacity/measure/stepper.hpp"
@@ -247,6 +248,26 @@ TEST(rate_search, is_limited_by_the_tightest_objective) {
     search.tell(r, step->length_s);
   }
   EXPECT_NEAR(search.conclusion().confirmed_per_s.value_or(0), operating_share * 500, 20);
+}
+
+// A try-lock with 5 ms holds refuses 1 % of the requests at 2/s, which 25 s cannot confirm.
+TEST(rate_search, claims_no_rate_from_too_few_attempts_if_refusals_are_the_limit) {
+  for (unsigned seed = 0; seed < 10; ++seed) {
+    std::mt19937 random{seed};
+    rate_search search({{.quantile = 0.5, .limit_ns = 50'000'000}}, 100,
+                       {.budget_s = 25, .step_s = 1, .longest_step_s = 10});
+    while (const auto step = search.next()) {
+      const double load = step->rate_per_s * 0.005;
+      const auto attempts = static_cast<int>(std::ceil(step->rate_per_s * step->length_s));
+      const int refused = std::binomial_distribution{attempts, load / (1 + load)}(random);
+      probe_result r = late_by(*step, static_cast<double>(refused) / attempts);
+      r.objectives[0].allowed = 0.5;
+      r.granted_share = 1 - r.objectives[0].late.share;
+      search.tell(r, step->length_s + 0.15);
+    }
+    EXPECT_FALSE(search.conclusion().confirmed_per_s) << seed;
+    EXPECT_FALSE(search.conclusion().limit) << seed;
+  }
 }
 
 }  // namespace
