@@ -127,7 +127,9 @@ TEST_P(at_hello, is_refused_with_a_sentence) {
 INSTANTIATE_TEST_SUITE_P(
     odd, at_hello,
     testing::Values(
-        oddity{"silent", "did not reply to the hello request within 5 s"},
+        oddity{"silent",
+               "did not reply to the hello request within 5 s; if the command builds the adapter, "
+               "build it beforehand or raise options.hello_within"},
         oddity{"garbage_at_hello",
                "wrote an invalid protocol line: the line is not valid JSON (line: "
                "\\x1b[31mWelcome!, request: hello)"},

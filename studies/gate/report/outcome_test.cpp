@@ -185,7 +185,9 @@ TEST(gate_output, reads_the_files_of_every_release) {
     ++files;
     const std::string saved = read_input_file(entry.path(), max_result_bytes);
     const report::output result = output_of(read_outcome(saved, entry.path()));
-    report::expect_in_every_format(result, {"commands", "2026-12"});
+    const std::string day =
+        nlohmann::json::parse(saved).at("started_utc").get<std::string>().substr(0, 10);
+    report::expect_in_every_format(result, {"commands", day});
     for (const char* format : {"csv", "junit"}) {
       EXPECT_THAT(report::render(result, format), HasSubstr("commands_per_acquire"));
     }
