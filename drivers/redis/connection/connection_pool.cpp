@@ -121,7 +121,8 @@ refusal connection::not_lent(time_limit until) {
 
 task<outcome<reply>> connection::exchange_pooled(time_limit until, const script* fallback,
                                                  errors treatment) {
-  const connection_pool::loan lent = co_await pool_->borrow(this, until);
+  const call_limits& limits = until;
+  const connection_pool::loan lent = co_await pool_->borrow(this, limits);
   if (!lent) co_return not_lent(until);
   outcome<reply> result = co_await lent->exchange(until, fallback, treatment);
   if (!result.done()) failure_ = lent->failure_;
