@@ -3,6 +3,7 @@
 
 #include <concepts>
 
+#include "drivers/sql/login_time.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::sql {
@@ -14,7 +15,7 @@ concept backend_connector = requires(const T connector, typename T::connection_t
   { connector.is_usable(link) } -> std::same_as<bool>;
   // Logs in and sets up the session. The result has failed(), the cause in `why`, and `for_good`,
   // which is true if retrying cannot help.
-  { connector.connect(l, link, by) } -> std::same_as<task<typename T::login_result>>;
+  { connector.connect(l, link, by, login_kind{}) } -> std::same_as<task<typename T::login_result>>;
   // Whether the reply means that the server no longer accepts writes.
   { T::needs_failover(reply) } -> std::same_as<bool>;
   // Traffic that the connection has not yet added to its owner's counters.

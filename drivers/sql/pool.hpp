@@ -157,12 +157,13 @@ class pool {
   task<void> log_in(std::uint32_t client, time_point deadline) {
     const time_point by = std::min(deadline, loop_.now() + who_.login_within);
     slot& s = *slots_of(client).emplace_back(std::make_unique<slot>(loop_, counters_));
-    const login_result login = co_await reconnect(s, by);
+    const login_result login = co_await reconnect(s, by, login_kind::initial);
     if (login.failed()) throw no_server(login.why);
     if (who_.on_login) who_.on_login();
   }
 
-  task<login_result> reconnect(slot& s, call_limits limits) {
+  task<login_result> reconnect(slot& s, call_limits limits,
+                               login_kind kind = login_kind::reconnect) {
     s.link.drop();
     if (!s.last_failure.empty() && loop_.now() < s.retry_at) {
       const time_point deadline = limits.queue_until(loop_.now());
@@ -170,7 +171,8 @@ class pool {
       if (loop_.now() >= deadline) co_return login_result{.why = s.last_failure};
     }
     if (s.was_connected) ++counters_.reconnects;
-    login_result login = co_await connector_.connect(loop_, s.link, limits.connect_by(loop_.now()));
+    login_result login =
+        co_await connector_.connect(loop_, s.link, limits.connect_by(loop_.now()), kind);
     s.last_failure = login.why;
     if (login.failed()) {
       s.retry_at = loop_.now() + s.retry_delay.next();

@@ -63,7 +63,7 @@ class sweeper {
     if (!connector_.is_usable(link_)) {
       link_.drop();
       if (loop_.now() < retry_at_) co_return;
-      const auto login = co_await connector_.connect(loop_, link_, deadline);
+      const auto login = co_await connector_.connect(loop_, link_, deadline, login_kind::reconnect);
       if (login.failed()) {
         retry_at_ = loop_.now() + retry_delay_.next();
         co_return;

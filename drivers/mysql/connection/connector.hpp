@@ -28,7 +28,7 @@ class connector {
     return !link.broken() && route_.leads_to(link.where(), instance_);
   }
 
-  task<reached> connect(loop& l, connection& link, time_point deadline) const;
+  task<reached> connect(loop& l, connection& link, time_point deadline, sql::login_kind kind) const;
 
   static bool needs_failover(const answer& reply) {
     return !reply.done() && is_for_another_server(reply.error);

@@ -96,14 +96,15 @@ std::string read_only_reason(const answer& reply) {
 }
 
 task<reached> route::reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
-                           session_settings settings) {
+                           session_settings settings, sql::login_kind kind) {
   const std::size_t first = place(instance);
   const std::size_t count = all_.hosts.size();
   reached all{.why = "", .for_good = true};
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t which = (first + i) % count;
-    const duration share = (deadline - l.now()) / static_cast<std::int64_t>(count - i);
+    const duration share = login_time_.share(which, count - i, deadline - l.now(), kind);
     const reached unfit = co_await try_one(c, all_.hosts[which], i > 0, settings, l.now() + share);
+    login_time_.record(which, !unfit.failed());
     if (!unfit.failed()) {
       place(instance) = which;
       co_return unfit;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "drivers/mysql/connection/settings.hpp"
+#include "drivers/sql/login_time.hpp"
 
 namespace lockmark::mysql {
 
@@ -41,7 +42,8 @@ class route {
   // Connects to a writable server: the known one, or the first of the others that answers and can
   // be written to. Each gets a share of the time. REQUIRES: not connected.
   task<reached> reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
-                      session_settings settings = {});
+                      session_settings settings = {},
+                      sql::login_kind kind = sql::login_kind::reconnect);
 
  private:
   std::atomic<std::size_t>& place(std::uint32_t instance) {
@@ -54,6 +56,7 @@ class route {
   const servers all_;
   const std::string table_;
   std::vector<std::atomic<std::size_t>> places_;  // indices of hosts; instances take turns
+  sql::login_time login_time_{hosts().size()};
 };
 
 // The statements of a transaction that writes a row which is there for a moment, under a name that

@@ -2,8 +2,9 @@
 
 namespace lockmark::postgres {
 
-task<reached> connector::connect(loop& l, connection& link, time_point deadline) const {
-  reached login = co_await route_.reach(l, link, deadline);
+task<reached> connector::connect(loop& l, connection& link, time_point deadline,
+                                 sql::login_kind kind) const {
+  reached login = co_await route_.reach(l, link, deadline, kind);
   if (login.failed()) co_return login;
   const answer reply = co_await greet(link, setup_, deadline);
   if (reply.done()) co_return login;

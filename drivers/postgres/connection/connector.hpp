@@ -18,7 +18,7 @@ class connector {
 
   bool is_usable(connection& link) const { return !link.broken() && route_.leads_to(link.where()); }
 
-  task<reached> connect(loop& l, connection& link, time_point deadline) const;
+  task<reached> connect(loop& l, connection& link, time_point deadline, sql::login_kind kind) const;
 
   static bool needs_failover(const answer& reply) {
     return !reply.done() && is_for_another_server(reply.sqlstate);

@@ -73,14 +73,15 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
   co_return unfit;
 }
 
-task<reached> route::reach(loop& l, connection& c, time_point deadline) {
+task<reached> route::reach(loop& l, connection& c, time_point deadline, sql::login_kind kind) {
   const std::size_t first = place_;
   const std::size_t count = hosts_.size();
   reached all{.why = "", .for_good = true};
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t which = (first + i) % count;
-    const duration share = (deadline - l.now()) / static_cast<std::int64_t>(count - i);
+    const duration share = login_time_.share(which, count - i, deadline - l.now(), kind);
     const reached unfit = co_await try_server(c, hosts_[which], l.now() + share);
+    login_time_.record(which, !unfit.failed());
     if (!unfit.failed()) {
       place_ = which;
       co_return unfit;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "drivers/postgres/connection/connection.hpp"
+#include "drivers/sql/login_time.hpp"
 
 namespace lockmark::postgres {
 
@@ -35,11 +36,13 @@ class route {
 
   // Connects to a writable server: the known one, or the first of the others that answers and can
   // be written to. Each gets a share of the time. REQUIRES: not connected.
-  task<reached> reach(loop& l, connection& c, time_point deadline);
+  task<reached> reach(loop& l, connection& c, time_point deadline,
+                      sql::login_kind kind = sql::login_kind::reconnect);
 
  private:
   const std::vector<endpoint> hosts_;
   std::atomic<std::size_t> place_{0};  // index of hosts_
+  sql::login_time login_time_{hosts().size()};
 };
 
 // Pgpool-II may send a query to a standby, unless it starts with this comment.
