@@ -30,7 +30,7 @@ class call_limits {
       : deadline_(r.deadline),
         earliest_timeout_(r.answer_by()),
         end_(r.command_timeout > duration::zero()
-                 ? r.answer_by() + max_call_overrun
+                 ? r.due_by() + max_call_overrun
                  : r.deadline + std::max(r.grace, default_reply_time)),
         command_timeout_(r.command_timeout),
         is_follow_up_(r.is_follow_up) {}

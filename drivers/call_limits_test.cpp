@@ -31,6 +31,16 @@ TEST(call_limits, the_deadline_ends_the_queuing_of_a_first_request_only) {
   EXPECT_FALSE(next.has_timed_out(wait_ends));
 }
 
+TEST(call_limits, a_long_queue_for_the_pool_leaves_a_follow_up_its_command_timeout) {
+  request pooled = acquire_call;
+  pooled.pool_allowance = pool_allowance_of({connection_mode::type::pool, 1}, 30s);
+  EXPECT_EQ(call_limits{pooled}.pool_until(), wait_ends);
+  const call_limits next{pooled.follow_up()};
+  EXPECT_GT(next.pool_until(), wait_ends + 60s);
+  EXPECT_EQ(next.reply_by(wait_ends + 60s), wait_ends + 61s);
+  EXPECT_EQ(next.reply_by(wait_ends), wait_ends + 1s);
+}
+
 TEST(call_limits, a_login_may_outlast_the_deadline) {
   EXPECT_EQ(call_limits{acquire_call}.connect_by(wait_ends - 1ms), wait_ends + 999ms);
 }

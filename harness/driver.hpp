@@ -74,9 +74,16 @@ struct names {
   std::string prefix{};
 };
 
-// A call ends within this time after request::answer_by(), however many requests it has left. It
-// must be shorter than the time after which a worker reports a driver as stuck.
+// A call ends within this time after request::due_by(), however many requests it has left. It must
+// be shorter than the time after which a worker reports a driver as stuck.
 inline constexpr duration max_call_overrun = std::chrono::seconds{8};
+
+// How long the follow-ups of one call may queue for pooled connections. An overloaded pool turns
+// away first requests at their wait timeout, so a turn in its queue takes about that long.
+inline duration pool_allowance_of(connection_mode mode, duration longest_wait) {
+  constexpr int most_follow_ups = 8;
+  return mode.is_pool() ? most_follow_ups * longest_wait : duration::zero();
+}
 
 // The client, the key and the deadline of one call. `client` counts within the instance, from 0;
 // owner = (instance id, client). The harness chooses both, so a lock left in doubt can still be
@@ -99,9 +106,12 @@ struct request {
   bool is_follow_up = false;
   // The least time that each request and each login gets. 0: they share the time until answer_by().
   duration command_timeout{};
+  duration pool_allowance{};  // see pool_allowance_of()
 
   // The replies to requests that were sent before the deadline are due by this time.
   time_point answer_by() const { return deadline + grace; }
+  // The same for requests that queued for a pooled connection.
+  time_point due_by() const { return answer_by() + pool_allowance; }
 
   // Use this for every request of a sequence but the first.
   request follow_up() const {
@@ -221,6 +231,7 @@ struct instance {
   std::function<void(std::uint32_t client, bool is_waiting)> on_pool_queue = [](std::uint32_t,
                                                                                 bool) {};
   duration lease{};  // of every request, for libraries that fix it when they connect; 0: unknown
+  duration pool_allowance{};  // of every request, for commands that outlive their call
 };
 
 // The load that a run will put on the servers.

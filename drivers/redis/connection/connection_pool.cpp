@@ -11,6 +11,7 @@ connection_pool::connection_pool(loop& l, topology_cache& at, traffic& count, co
     : loop_(&l),
       on_wait_(who.on_pool_wait),
       on_queue_(who.on_pool_queue),
+      allowance_(who.pool_allowance),
       available_(who.connections.connections_for(who.clients)),
       waiters_(l),
       background_(l),
@@ -75,7 +76,7 @@ void connection_pool::post(connection& client) {
 }
 
 task<void> connection_pool::run_posted(const connection* client, std::string command) {
-  const loan lent = co_await take(loop_->now() + max_call_overrun);
+  const loan lent = co_await take(loop_->now() + allowance_ + max_call_overrun);
   const time_point deadline = loop_->now() + posted_command_timeout;
   std::exception_ptr failure;
   try {

@@ -51,6 +51,7 @@ class connection_pool {
   loop* loop_;
   std::function<void(duration)> on_wait_;
   std::function<void(std::uint32_t, bool)> on_queue_;
+  duration allowance_;
   std::vector<std::unique_ptr<connection>> all_;
   std::vector<connection*> idle_;  // the most recently used is last
   std::size_t available_;          // idle connections that no woken client is about to take

@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 using form = target::form;
 
-// The longest wait for one server while there are others to ask.
+// The longest wait for a login or a reply of one server, while there are others to ask.
 constexpr duration patience_for_one = 500ms;
 constexpr duration between_looks = 200ms;
 // Between two searches for a master, when there may be none.
@@ -78,7 +78,7 @@ task<void> topology_cache::look_for_all(time_point deadline) {
   const std::vector<host_port> hosts = hosts_to_ask();
   for (const host_port& h : hosts) {
     if (loop_.now() >= deadline) break;
-    found_ = co_await ask(h, std::min(deadline, loop_.now() + patience_for_one));
+    found_ = co_await ask(h, deadline);
     if (!found_) continue;
     const auto at = std::ranges::find(first_asked_, h);
     if (at != first_asked_.end()) std::rotate(first_asked_.begin(), at, at + 1);
@@ -105,11 +105,12 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
   append_topology_query(question, where_);
   reply said;
   std::error_code error;
+  const auto step_by = [&] { return std::min(deadline, loop_.now() + patience_for_one); };
   try {
-    error = co_await asked.open(deadline);
-    if (!error) error = co_await asked.ask(question, said, deadline);
+    error = co_await asked.open(step_by());
+    if (!error) error = co_await asked.ask(question, said, step_by());
     if (!error && !of_sentinel && !knows_the_cluster()) {
-      co_await ask_about_messages(asked, deadline);
+      co_await ask_about_messages(asked, step_by());
     }
   } catch (const no_server& refused) {
     reason_ = login_refusal_ = refused.what();

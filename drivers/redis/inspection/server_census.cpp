@@ -204,13 +204,19 @@ task<void> server_census::name_server(found_server& fresh, endpoint to, time_poi
 task<std::string> server_census::read_optional(link& l, std::string command, bool& available,
                                                time_point deadline) {
   if (!available) co_return std::string{};
-  reply r = co_await ask(l, std::move(command), deadline);
+  reply r = co_await ask(l, command, deadline);
   if (r.is(reply::kind::text)) co_return std::move(r.text);
   if (is_denied(r)) available = false;
   if (l.is_open()) co_return std::string{};
   const std::error_code error =
       co_await l.open(std::min(deadline, loop_.now() + inspection_patience));
   if (!error && servers_.empty()) available = false;
+  if (error || !available) co_return std::string{};
+  // The command has worked before. A failover can break the connection, and would go unreported if
+  // the new primary stayed without an identity.
+  r = co_await ask(l, std::move(command), deadline);
+  if (r.is(reply::kind::text)) co_return std::move(r.text);
+  if (!l.is_open()) co_await l.open(std::min(deadline, loop_.now() + inspection_patience));
   co_return std::string{};
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <deque>
 #include <stdexcept>
 
 #include "drivers/redis/inspection/delete_keys.hpp"
@@ -14,13 +15,14 @@
 #include "drivers/redis/locks/watchdog.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "drivers/redis/redis.hpp"
+#include "harness/async/lanes.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/base/process.hpp"
 
 namespace lockmark::redis {
 namespace {
 
-// The longest wait for a place that may be missing.
+// The longest wait for the first reply of a place that may be missing.
 constexpr duration patience_for_the_expendable = std::chrono::seconds{2};
 
 // Redis runs commands on its main thread. Versions before 6.2 report only the whole process.
@@ -173,9 +175,6 @@ class redis_driver final : public driver {
   // no_server if there are more of them than are expendable.
   template <class Result>
   task<std::vector<Result>> ask_all(loop& l, time_point deadline, question<Result> what) {
-    if (run_.expendable() > 0) {
-      deadline = std::min(deadline, l.now() + patience_for_the_expendable);
-    }
     std::vector<Result> said(run_.places.size());
     std::vector<std::exception_ptr> failures(run_.places.size());
     scope asking{l};
@@ -194,10 +193,47 @@ class redis_driver final : public driver {
     traffic uncounted;
     connection c{l, run_.places[place], uncounted};
     try {
+      if (run_.expendable() > 0) {
+        co_await c.open(std::min(deadline, l.now() + patience_for_the_expendable));
+      }
       co_await (this->*what)(l, c, place, deadline, said);
     } catch (const no_server&) {
       failure = std::current_exception();
     }
+  }
+
+  template <class Result>
+  using master_question = task<void> (redis_driver::*)(inspector&, std::size_t place, time_point,
+                                                       Result&);
+
+  // Inspects the masters concurrently, so that a large or distant Cluster meets the deadline.
+  template <class Result>
+  task<std::vector<Result>> inspect_all(loop& l, const std::vector<target>& masters,
+                                        std::size_t place, time_point deadline,
+                                        master_question<Result> what) {
+    std::deque<inspector> servers;
+    for (const target& master : masters) servers.emplace_back(l, master, known_[place].commands);
+    std::vector<Result> results(masters.size());
+    std::function<task<void>(std::size_t)> inspect = [&](std::size_t i) {
+      return (this->*what)(servers[i], place, deadline, results[i]);
+    };
+    co_await in_lanes(l, masters.size(), logins_in_all, std::move(inspect));
+    co_return results;
+  }
+
+  task<void> prepare_master(inspector& server, std::size_t place, time_point deadline,
+                            description& about) {
+    target& where = run_.places[place];
+    const std::string info = co_await server.info(deadline);
+    co_await server.check_mode(where, info, run_.name_of_lock(0), deadline);
+    about = co_await server.describe(info, deadline);
+    // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
+    for (const script& s : run_.scripts) {
+      const reply loaded = co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
+      if (loaded.is(reply::kind::error)) known_[place].has_scripts = false;
+    }
+    const reply named = co_await server.ask(deadline, "CLIENT", "SETNAME", "lockmark");
+    if (named.is(reply::kind::error)) known_[place].accepts_setname = false;
   }
 
   // Describes the first master; loads the scripts into each.
@@ -205,21 +241,10 @@ class redis_driver final : public driver {
                         description& about) {
     target& where = run_.places[place];
     const std::vector<target> masters = co_await c.masters(deadline);
-    bool accepts_setname = true;
-    for (const target& master : masters) {
-      inspector server{l, master, known_[place].commands};
-      const std::string info = co_await server.info(deadline);
-      co_await server.check_mode(where, info, run_.name_of_lock(0), deadline);
-      if (about.empty()) about = co_await server.describe(info, deadline);
-      // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
-      for (const script& s : run_.scripts) {
-        const reply loaded = co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
-        if (loaded.is(reply::kind::error)) known_[place].has_scripts = false;
-      }
-      const reply named = co_await server.ask(deadline, "CLIENT", "SETNAME", "lockmark");
-      accepts_setname = accepts_setname && !named.is(reply::kind::error);
-    }
-    where.accepts_setname = accepts_setname;
+    const auto each =
+        co_await inspect_all(l, masters, place, deadline, &redis_driver::prepare_master);
+    if (!each.empty()) about = each.front();
+    where.accepts_setname = known_[place].accepts_setname;
     if (where.how != target::form::cluster) co_return;
     about.emplace_back("server.masters", fmt::format("{}", masters.size()));
   }
@@ -233,6 +258,22 @@ class redis_driver final : public driver {
     about = co_await server.describe(info, deadline);
   }
 
+  struct master_limits {
+    server_limits limits;
+    std::optional<finding> cannot_wait;
+  };
+
+  task<void> preflight_master(inspector& server, std::size_t, time_point deadline,
+                              master_limits& found) {
+    found.limits = co_await server.limits(deadline);
+    if (!run_.can_wait_for_replicas) co_return;
+    auto unable = co_await check_replica_wait(server, recipe_, run_, deadline);
+    if (unable && run_.can_wait_for_replicas) {
+      run_.can_wait_for_replicas = false;
+      found.cannot_wait = std::move(unable);
+    }
+  }
+
   task<void> preflight_at(loop& l, connection& c, std::size_t place, time_point deadline,
                           std::vector<finding>& found) {
     const std::vector<target> masters = co_await c.masters(deadline);
@@ -244,14 +285,12 @@ class redis_driver final : public driver {
     }
     run.longest_idle = std::max({load_.longest_think, load_.longest_hold,
                                  recipe_.channel != nullptr ? load_.wait : duration{}});
-    for (const target& master : masters) {
-      inspector server{l, master, known_[place].commands};
-      const server_limits limits = co_await server.limits(deadline);
-      for (finding& f : judge_limits(master.name(), limits, run)) found.push_back(std::move(f));
-      if (!run_.can_wait_for_replicas) continue;
-      auto unable = co_await check_replica_wait(server, recipe_, run_, deadline);
-      if (unable) run_.can_wait_for_replicas = false;
-      note(found, std::move(unable));
+    const auto each =
+        co_await inspect_all(l, masters, place, deadline, &redis_driver::preflight_master);
+    for (std::size_t i = 0; i < each.size(); ++i) {
+      for (finding& f : judge_limits(masters[i].name(), each[i].limits, run))
+        found.push_back(std::move(f));
+      note(found, each[i].cannot_wait);
     }
     auto denied =
         co_await check_permissions(l, c, recipe_, run_, known_[place].has_scripts, deadline);
@@ -288,19 +327,25 @@ class redis_driver final : public driver {
     done.emplace();
   }
 
+  task<void> count_master(inspector& server, std::size_t, time_point deadline,
+                          server_counters& counted) {
+    const std::string commandstats = co_await server.info(deadline, "commandstats");
+    const std::string stats = co_await server.info(deadline);
+    if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
+    for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
+    add_levels(stats, counted);
+    if (const auto cpu_us = main_thread_cpu_us(stats))
+      counted["cpu_us." + to_string(server.address())] = *cpu_us;
+  }
+
   task<void> counters_at(loop& l, connection& c, std::size_t place, time_point deadline,
                          server_counters& counted) {
     if (!has_counters_) co_return;
     const std::vector<target> masters = co_await c.masters(deadline);
-    for (const target& master : masters) {
-      inspector server{l, master, known_[place].commands};
-      const std::string commandstats = co_await server.info(deadline, "commandstats");
-      const std::string stats = co_await server.info(deadline);
-      if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
-      for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
-      add_levels(stats, counted);
-      if (const auto cpu_us = main_thread_cpu_us(stats))
-        counted["cpu_us." + to_string(server.address())] = *cpu_us;
+    const auto each =
+        co_await inspect_all(l, masters, place, deadline, &redis_driver::count_master);
+    for (const server_counters& here : each) {
+      for (const auto& [name, count] : here) counted[name] += count;
     }
   }
 
@@ -308,6 +353,7 @@ class redis_driver final : public driver {
     command_support commands;
     bool was_down = false;    // during prepare()
     bool has_scripts = true;  // prepare() has loaded them into every master
+    bool accepts_setname = true;
   };
 
   run_data run_;
