@@ -395,8 +395,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "stay locked after a crash or a lost request",
              "卡死（符合预期）：键 {} 有 {} s 无法获取；已知该锁在崩溃或请求丢失后不会自动释放"},
     sentence{"progress_not_due",
-             "progress unknown: key {} was still locked after {} s, but its lease or "
-             "session can take {} s to expire; shorten that timeout or run for longer",
+             "progress unknown: key {} was still locked after {} s, but lockmark allows {} s "
+             "for its leases or sessions to expire; shorten that timeout or run for longer",
              "进展未确认：键 {} 在 {} s 后仍被锁定，但租约或会话可解释 {} s；"
              "请将其缩短或延长运行时间"},
     sentence{"progress_leaked",
@@ -520,6 +520,8 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"table_timeouts",
              "\"> T\": more than 1 % of the attempts were not granted within T",
              "“> T”：超过 1 % 的尝试未在 T 内获得锁"},
+    sentence{"table_refusing_loses", "A lock that refused most attempts beats no lock that waited",
+             "拒绝了多数尝试的锁不会胜过等待的锁"},
     sentence{"table_refused",
              "\"refused\": the percentile falls among attempts that were refused before their "
              "timeout",

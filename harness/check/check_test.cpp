@@ -258,6 +258,20 @@ TEST(lost_updates, the_servers_count_must_agree) {
 }
 
 // A scripted trace: transfer, self-reacquire and idle grants with the times worked out by hand.
+TEST(handoffs, are_idle_if_every_waiter_gave_up_before_the_grant) {
+  for (const bool one_stays : {false, true}) {
+    handoffs h(1);
+    h.granted({10, 0, 0, 1, granted});
+    h.began({20, 0, 0, 2, began});
+    if (one_stays) h.began({30, 0, 0, 3, began});
+    h.released({50, 0, 0, 1, released});
+    h.ended({51, 0, 0, 2, event_kind::ended});
+    if (!one_stays) h.began({900, 0, 0, 3, began});
+    EXPECT_EQ(h.granted({905, 0, 0, 3, granted}).kind,
+              one_stays ? handoff_kind::transfer : handoff_kind::idle);
+  }
+}
+
 TEST(handoffs, a_scripted_trace_gives_the_hand_computed_values) {
   handoffs h(1);
   h.began({0, 0, 0, 1, began});

@@ -37,9 +37,16 @@ void exposure::leave(std::uint32_t client) {
   gone.place = none;
 }
 
+void exposure::count_chance(std::uint32_t key, key_state& state) {
+  const auto wants_more = std::ranges::find_if(
+      state.holders, [&](const holder& h) { return requests_[h.client].key != key; });
+  ++(wants_more == state.holders.end() ? chances_ : wants_more->deferred_chances);
+}
+
 void exposure::count_answer(const event& e) {
   request& answered = requests_[e.client];
-  if (!answered.counted && taken_by_others(keys_[e.key], e.client)) ++chances_;
+  key_state& key = keys_[e.key];
+  if (!answered.counted && taken_by_others(key, e.client)) count_chance(e.key, key);
   answered.counted = false;  // the next try is another request
   leave(e.client);
 }
@@ -76,6 +83,13 @@ void exposure::granted(const event& e) {
   keys_[e.key].holders.push_back({e.client, e.shared});
 }
 
+void exposure::promised(const event& e) {
+  if (!looks_ || static_cast<std::int64_t>(e.token) >= e.at_ns) return;
+  for (holder& each : keys_[e.key].holders) {
+    if (each.client == e.client) each.is_cut_short = true;
+  }
+}
+
 void exposure::released(const event& e) {
   const bool lasted = e.lasted || e.kind == event_kind::died;
   lasting_ += lasted ? 1 : 0;
@@ -87,7 +101,7 @@ void exposure::released(const event& e) {
       requests_[client].place = none;
       const bool met = client != e.client && taken_by_others(key, client);
       if (met) {
-        ++chances_;
+        count_chance(e.key, key);
         requests_[client].counted = true;
       } else {
         requests_[client].place = static_cast<std::uint32_t>(uncounted.size());
@@ -98,7 +112,9 @@ void exposure::released(const event& e) {
   }
   const auto mine = std::find_if(key.holders.begin(), key.holders.end(),
                                  [&](const holder& h) { return h.client == e.client; });
-  if (mine != key.holders.end()) key.holders.erase(mine);
+  if (mine == key.holders.end()) return;
+  if (!mine->is_cut_short) chances_ += mine->deferred_chances;
+  key.holders.erase(mine);
 }
 
 }  // namespace lockmark::check

@@ -11,6 +11,10 @@
 // hold that begins and ends in one turn of a loop gives no chance by itself: whatever else the
 // server granted is read afterwards, when the hold is over.
 //
+// A holder that asks for a further key and does not get it ends its holds retroactively, so an
+// overlap with them may not be seen. Chances during a hold of such an attempt therefore count only
+// at its release, and only if it was not cut short.
+//
 // Of an optimistic lock, a chance is a commit that met another one: refused for a conflict, or
 // wrongly done.
 //
@@ -35,12 +39,14 @@ class exposure {
   void refused(const event& e);
   void ended(const event& e);
   void granted(const event& e);
+  void promised(const event& e);
   void released(const event& e);  // or died
 
   // Discards the state of a key that has no attempt or hold in progress.
   void forget(std::uint32_t key) { keys_.erase(key); }
 
-  // So far. Every overlap that `exclusion` counts begins with a chance.
+  // So far. Every overlap that `exclusion` counts begins with a chance, unless a hold was cut
+  // short.
   std::uint64_t chances() const { return chances_; }
   // Holds over which the holder's loop turned.
   std::uint64_t lasting_holds() const { return lasting_; }
@@ -49,6 +55,8 @@ class exposure {
   struct holder {
     std::uint32_t client = 0;
     bool shared = false;
+    bool is_cut_short = false;
+    std::uint64_t deferred_chances = 0;
   };
   struct key_state {
     std::vector<holder> holders;           // a client as often as it holds
@@ -63,6 +71,7 @@ class exposure {
   };
 
   bool taken_by_others(const key_state& key, std::uint32_t client) const;
+  void count_chance(std::uint32_t key, key_state& state);
   void count_answer(const event& e);
   void leave(std::uint32_t client);
 

@@ -17,7 +17,7 @@ using enum event_kind;
 // Plays a history on one key, an event after the other.
 struct played {
   explicit played(std::uint32_t holders = 1, std::size_t competitors = 4)
-      : seen(1, 4, competitors, holders) {}
+      : seen(2, 4, competitors, holders) {}
 
   void wants(std::uint32_t client) { seen.began({++at_ns, 0, 0, client, began}); }
   void gets(std::uint32_t client) { seen.granted({++at_ns, 0, 0, client, granted}); }
@@ -32,6 +32,22 @@ struct played {
   exposure seen;
   std::int64_t at_ns = 0;
 };
+
+TEST(exposure, a_hold_gives_no_chance_if_a_further_key_is_refused) {
+  for (const bool is_refused : {false, true}) {
+    played p;
+    p.wants(0);
+    p.gets(0);
+    const auto asked_ns = static_cast<std::uint64_t>(++p.at_ns);
+    p.seen.began({p.at_ns, 0, 1, 0, began});
+    p.wants(1);
+    p.is_told(1, refusal::busy);
+    p.wants(2);
+    if (is_refused) p.seen.promised({++p.at_ns, asked_ns, 0, 0, promised});
+    p.releases(0);
+    EXPECT_EQ(p.seen.chances(), is_refused ? 0U : 2U);
+  }
+}
 
 // A poller is refused twice while another client holds: two answers that could have been grants.
 TEST(exposure, every_answer_during_a_hold_is_a_chance) {

@@ -31,6 +31,8 @@ void handoffs::began(const event& e) {
 void handoffs::ended(const event& e) {
   key_state& k = advance(e);
   if (k.waiters > 0) --k.waiters;
+  // Nobody wants the key any more, so the time until its next grant is not the lock's.
+  if (k.waiters == 0) k.waiters_at_release = 0;
 }
 
 handoff handoffs::granted(const event& e) {

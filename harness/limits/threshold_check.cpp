@@ -1,6 +1,7 @@
 #include "harness/limits/threshold_check.hpp"
 
 #include "harness/config/job.hpp"
+#include "harness/load/least_wait.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
@@ -19,8 +20,9 @@ double share_lost_without_noise(const report::json& content) {
   const auto count = [&content](const char* name) {
     return number_in_run(content, {"counts", name});
   };
-  const bool holder_may_be_cause = number_in_run(content, {"run", "wait_ns"}) == 0 &&
-                                   number_in_run(content, {"verdict", "exposure", "chances"}) > 0;
+  const bool holder_may_be_cause =
+      number_in_run(content, {"run", "wait_ns"}) < 1e9 * to_seconds(run::least_real_wait) &&
+      number_in_run(content, {"verdict", "exposure", "chances"}) > 0;
   const double refused = holder_may_be_cause ? 0 : count("refused_busy");
   return (refused + count("unavailable") + count("doubt_lost")) /
          std::max(1.0, count("attempts") + count("dropped"));

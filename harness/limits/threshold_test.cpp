@@ -110,6 +110,9 @@ TEST(threshold, may_be_of_the_worst_client) {
             "condition worst_p99>5s");
   EXPECT_EQ(broken_by(of("worst_success<95%"), run),
             "worst_success was 90.0 %, which meets the failure condition worst_success<95%");
+  run.content["success_rate"] = 0.5;  // the rest never reached a client
+  EXPECT_EQ(broken_by(of("worst_success<80%"), run),
+            "worst_success was 50.0 %, which meets the failure condition worst_success<80%");
   auto& p99 = run.content["fairness"]["worst_response"]["quantiles"][0];
   p99["supported"] = false;
   p99["value_ns"] = nullptr;

@@ -30,7 +30,7 @@ counter counter_of(refusal r) {
 
 // Adapters receive the wait time in whole milliseconds, and libraries round it further.
 bool is_well_before_timeout(duration waited, duration wait) {
-  return waited + 1ms < wait / 2;
+  return wait < least_real_wait || waited + 1ms < wait / 2;
 }
 
 }  // namespace
@@ -79,6 +79,7 @@ void actor::stop_retrying() {
 }
 
 void actor::time_out() {
+  if (is_well_before_timeout(current_time() - sent_, plan_.wait)) return;
   timed_out_ = true;
   if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
 }
@@ -86,8 +87,7 @@ void actor::time_out() {
 // Whether the lock refused the attempt, rather than let it wait until its timeout.
 bool actor::was_refused_early() const {
   if (ending_ != ending::refused || refusal_ == refusal::unavailable || hurry_) return false;
-  if (!timed_out_ && refusal_ != refusal::deadline) return true;
-  return plan_.wait < least_real_wait || is_well_before_timeout(failed_at_ - sent_, plan_.wait);
+  return refused_early_ || (!timed_out_ && refusal_ != refusal::deadline);
 }
 
 void actor::reset_attempt(time_point intended, lateness why) {
@@ -186,7 +186,8 @@ request actor::make_request(time_point deadline) {
 request actor::due_by(request r) {
   r.shared = plan_.shared;
   r.command_timeout = stage_.job.command_timeout;
-  due_ = r.answer_by();
+  r.pool_allowance = stage_.pool_allowance;
+  due_ = r.due_by();
   driver_errors_ = stage_.recorder.driver_errors();
   return r;
 }
@@ -223,8 +224,8 @@ void actor::start() {
 void actor::ask_for_next_key() {
   waiting_ = true;
   plan_.key = plan_.keys[step_++];
-  asked_ = granted_;
-  note(check::event_kind::began, asked_);
+  asked_ = current_time();
+  note(check::event_kind::began, granted_);
 }
 
 bool actor::answered(const outcome<grant>& answer) {
@@ -284,6 +285,8 @@ void actor::missed(refusal r) {
     reached(now);
   }
   if (r == refusal::deadlock && counted_) ++stage_.recorder.current().deadlock_victims;
+  // A timeout in the queue for a connection does not show that the key was locked.
+  if (r == refusal::deadline && in_pool_since_ >= sent_ + plan_.wait) return;
   if (waiting_) note(check::event_kind::refused, now, static_cast<std::uint64_t>(r));
 }
 

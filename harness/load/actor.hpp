@@ -38,6 +38,7 @@ struct stage {
   bool has_steps = false;  // the workload
   // The time of the event that is being replayed (cycle_replay.hpp); null: actors read the clock.
   const time_point* replayed = nullptr;
+  duration pool_allowance = pool_allowance_of(job.connections, job.longest_wait());
 
   // Counts how a counted attempt or arrival ended, in the totals and for its operation.
   void count_ending(counter how, std::uint8_t operation) const {

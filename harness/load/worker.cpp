@@ -264,9 +264,10 @@ task<void> worker::open_session(std::size_t n) {
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);
   who.connections = setup_.job.connections;
+  who.pool_allowance = stage_.pool_allowance;
   who.work = setup_.job.work;
   who.on_pool_wait = [this](duration waited) {
-    if (setup_.window.contains(to_ns(loop_.now())))
+    if (setup_.window.contains(to_ns(loop_.now() - waited)))  // by its start, as for attempts
       recorder_.record(series::pool_wait, waited.count());
   };
   who.on_pool_queue = [this, first = n * clients](std::uint32_t client, bool is_waiting) {

@@ -90,16 +90,16 @@ void attempt_log::count_outcome(client& c, const check::event& e, bool granted) 
   if (!window_.contains(c.due_ns)) return;
   const std::int64_t took_ns = until_ns - c.due_ns;
   if (shape_.has_stages || window_.is_paced()) add_to_group(c, took_ns, granted, e.early);
-  if (!granted) {
-    ++c.totals.failed;
-    c.totals.failed_wait_ns += took_ns;
-    c.totals.refused += e.early ? 1 : 0;
-    c.totals.refused_wait_ns += e.early ? took_ns : 0;
-  } else if (shape_.clients > stats::client_outcomes::most_with_quantiles) {
+  if (shape_.clients <= stats::client_outcomes::most_with_quantiles) {
+    auto& failures = e.early ? c.refusals : c.other_failures;
+    auto& times = granted ? c.responses : failures;
+    if (!times) times = std::make_unique<stats::histogram>(2);
+    times->record(took_ns);
+  } else if (granted) {
     ++c.granted;
   } else {
-    if (!c.responses) c.responses = std::make_unique<stats::histogram>(2);
-    c.responses->record(took_ns);
+    ++c.totals.failed;
+    c.totals.failed_wait_ns += took_ns;
   }
 }
 
@@ -126,16 +126,22 @@ void attempt_log::add_to_group(const client& c, std::int64_t took_ns, bool grant
 }
 
 unchecked_attempts attempt_log::report() {
+  const auto move_buckets = [](stats::histogram* times,
+                               std::vector<unchecked_attempts::bucket>& to) {
+    if (times == nullptr) return;
+    times->for_each_bucket([&](std::int64_t, std::int64_t highest_ns, std::int64_t count) {
+      to.push_back({std::min(highest_ns, times->max_ns()), count});
+    });
+    times->reset();
+  };
   totals_.clients.reserve(with_totals_.size());
   for (client* const c : with_totals_) {
-    auto& responses = totals_.clients.emplace_back(std::exchange(c->totals, {})).responses;
+    auto& sent = totals_.clients.emplace_back(std::exchange(c->totals, {}));
     c->has_totals = false;
-    if (c->granted > 0) responses.push_back({0, std::exchange(c->granted, 0)});
-    if (!c->responses) continue;
-    c->responses->for_each_bucket([&](std::int64_t, std::int64_t highest_ns, std::int64_t count) {
-      responses.push_back({std::min(highest_ns, c->responses->max_ns()), count});
-    });
-    c->responses->reset();
+    if (c->granted > 0) sent.responses.push_back({0, std::exchange(c->granted, 0)});
+    move_buckets(c->responses.get(), sent.responses);
+    move_buckets(c->refusals.get(), sent.refusals);
+    move_buckets(c->other_failures.get(), sent.other_failures);
   }
   with_totals_.clear();
   totals_.finished.reserve(groups_.size());

@@ -51,6 +51,8 @@ class attempt_log {
     std::int64_t granted = 0;
     unchecked_attempts::client totals;
     std::unique_ptr<stats::histogram> responses;
+    std::unique_ptr<stats::histogram> refusals;
+    std::unique_ptr<stats::histogram> other_failures;
   };
 
   // The journal and the window must outlive this.

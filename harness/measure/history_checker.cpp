@@ -195,7 +195,7 @@ void history_checker::check_event(const event& e) {
     case event_kind::doubtful: return updates_.doubtful(e);
     case event_kind::answered: return tokens_.release_unconfirmed(e, use_of(e).token);
     case event_kind::refused: return refused(e);
-    case event_kind::promised: return exclusion_.promised(e);
+    case event_kind::promised: exposure_.promised(e); return exclusion_.promised(e);
     case event_kind::pooled:
     case event_kind::settled:
     case event_kind::narrowed: return;
@@ -226,8 +226,9 @@ void history_checker::add(const unchecked_attempts& totals) {
   for (const unchecked_attempts::client& c : totals.clients) {
     found_.grants += c.grants;
     found_.grants_by_client.at(c.number) += c.grants;
-    outcomes_.not_granted(c.number, c.failed_wait_ns - c.refused_wait_ns, c.failed - c.refused);
-    outcomes_.not_granted(c.number, c.refused_wait_ns, c.refused, true);
+    if (c.failed > 0) outcomes_.not_granted(c.number, c.failed_wait_ns / c.failed, c.failed);
+    for (const auto& [ns, times] : c.refusals) outcomes_.not_granted(c.number, ns, times, true);
+    for (const auto& [ns, times] : c.other_failures) outcomes_.not_granted(c.number, ns, times);
     outcomes_.waited(c.number, c.waited_ns);
     for (const auto& [value_ns, times] : c.responses) outcomes_.granted(c.number, value_ns, times);
   }

@@ -69,6 +69,10 @@ struct failed_series {
                           how == counter::in_flight_at_end;
     if (in_doubt) in_doubt_ns += took_ns;
   }
+  std::int64_t count() const {
+    return (times.refused ? times.refused->count() : 0) +
+           (times.others ? times.others->count() : 0);
+  }
   void merge(const failed_series& other) {
     times.merge(other.times);
     in_doubt_ns += other.in_doubt_ns;
@@ -139,7 +143,9 @@ struct interval {
   // Of all attempts that ended in it. A dropped attempt counts as a response without a grant.
   stats::attempts all_attempts(series s) const {
     const std::uint64_t dropped = s == series::response ? counts[counter::dropped] : 0;
-    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted() + dropped),
+    // An attempt that never left the backlog has no service time.
+    const std::int64_t unsent = failed_response.count() - failed(s).count();
+    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted() + dropped) - unsent,
             &failed(s).times};
   }
   void reset() {

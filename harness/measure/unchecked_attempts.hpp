@@ -20,12 +20,11 @@ struct unchecked_attempts {
     std::uint32_t number = 0;
     std::uint64_t grants = 0;  // in the window
     // Of the attempts that were due in the window.
-    std::int64_t failed = 0;
+    std::int64_t failed = 0;  // only those that are in none of the buckets
     std::int64_t failed_wait_ns = 0;
     std::vector<bucket> responses{};  // one bucket if there are too many clients for percentiles
-    // Of the failed ones, those that were refused before their timeout.
-    std::int64_t refused = 0;
-    std::int64_t refused_wait_ns = 0;
+    std::vector<bucket> refusals{};   // before their timeout
+    std::vector<bucket> other_failures{};
     std::int64_t waited_ns = 0;  // within the window, in any attempt
     bool operator==(const client&) const = default;
   };

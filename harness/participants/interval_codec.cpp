@@ -225,7 +225,12 @@ void pass_waits(Bytes& bytes, Interval& i) {
     failures(o.failed);
     numbers(o.longest_uncounted.value_ns, o.longest_uncounted.censored);
   }
-  for (auto& c : i.unchecked.clients) numbers(c.refused, c.refused_wait_ns, c.waited_ns);
+  for (auto& c : i.unchecked.clients) {
+    numbers(c.waited_ns);
+    for (auto* buckets : {&c.refusals, &c.other_failures}) {
+      pass_list(bytes, *buckets, [&](auto& b) { numbers(b.value_ns, b.count); });
+    }
+  }
   for (auto& f : i.unchecked.finished) numbers(f.refused);
 }
 

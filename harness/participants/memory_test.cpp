@@ -93,7 +93,8 @@ TEST(interval_codec, carries_failed_late_and_uncounted_waits) {
   sent.longest_uncounted = sent.of_operation(1).longest_uncounted = {5'000, true};
   sent.overruns.record(300);
   sent.late_grants = 1;
-  sent.unchecked.clients.push_back({.refused = 1, .refused_wait_ns = 2, .waited_ns = 3});
+  sent.unchecked.clients.push_back(
+      {.refusals = {{2, 1}}, .other_failures = {{5, 4}}, .waited_ns = 3});
   sent.unchecked.finished.push_back({.refused = true});
   decode(encode(sent), got);
   EXPECT_TRUE(got.failed_response.times.refused == sent.failed_response.times.refused);

@@ -67,6 +67,15 @@ reading error_rate(const json& content) {
   return {static_cast<double>(calls.failed) / static_cast<double>(calls.all)};
 }
 
+// Attempts that never left the backlog belong to no client. Whichever clients they were meant for,
+// the worst one did no better than all of them together.
+reading worst_success(const json& content) {
+  const json& worst = look_up(content, "/fairness/worst_success/rate", true);
+  if (worst.is_null()) return {};
+  const double all = read_figure(known_figure("success_rate"), content).value.value_or(1);
+  return {std::min(worst.get<double>(), all)};
+}
+
 // After the first fault of the run; without a further grant, longer than the run saw. For a standby
 // job, the slowest takeover.
 reading recovery(const json& content) {
@@ -209,8 +218,7 @@ constexpr std::array registry{
            .words = "lowest success rate of any client",
            .in = unit::share,
            .is = better::more,
-           .path = "/fairness/worst_success/rate",
-           .younger = true,
+           .computed = worst_success,
            .column = {"worst success", "最差客户端成功率", "worst ok", 7},
            .csv = "worst_success",
            .json = "/worst_client/success_rate",

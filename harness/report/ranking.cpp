@@ -153,6 +153,11 @@ bool goes_last(const row& r) {
   return r.failed() || r.is_of_broken_lock;
 }
 
+// A lock that refused most attempts ranks behind those that waited, whatever its TPS.
+bool refused_most(const row& r) {
+  return r["p50"].refused;
+}
+
 // Without an interval for each of the rows of a scenario there are no ranks.
 void rank_scenario(std::vector<row*> rows) {
   std::erase_if(
@@ -166,8 +171,10 @@ void rank_scenario(std::vector<row*> rows) {
     return std::max(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
   };
   for (row* r : rows) {
-    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(
-                      rows, [&](const row* other) { return worst(other) < best(r); }));
+    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(rows, [&](const row* other) {
+                return std::pair(refused_most(*other), worst(other)) <
+                       std::pair(refused_most(*r), best(r));
+              }));
   }
 }
 
@@ -178,7 +185,7 @@ std::vector<row> ranked(std::vector<row> rows) {
   const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
     return std::tuple(std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid,
-                      r.is_bound(ranked_by(r)), r.valid ? slowness(r) : 0.0);
+                      refused_most(r), r.is_bound(ranked_by(r)), r.valid ? slowness(r) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

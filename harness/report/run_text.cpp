@@ -85,7 +85,7 @@ std::string figures_text(const json& content, const row& r) {
   return text;
 }
 
-// An attempt also counts as a timeout if its next try would be too late, however briefly it waited.
+// Before format 1.20, an attempt without time for a retry was a timeout, however briefly it waited.
 bool gave_up_early(const json& content) {
   const json& longest_ns = look(content, {"fairness", "longest_wait_ns"});
   const bool was_never_retried =
@@ -216,6 +216,7 @@ json data_of(const json& content, const row& r) {
   json data = content;
   data["limits"] = content.value("limits", json());
   data["verdict_says"] = verdict_text(content, r);
+  data["has_backlog"] = count_of(look(content, {"durations", "queue_lag", "count"})) > 0;
   data["headline"] = r.verdict().headline();
   data["figures_are"] = figures_text(content, r);
   std::vector<message> of_figures = r.reasons;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/external_session.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"

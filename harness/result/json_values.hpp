@@ -41,6 +41,8 @@ inline json messages_json(const std::vector<message>& all) {
 
 // Defined in result_sections.cpp: who was granted the lock; the machines that the load came from;
 // the build, the host, the server and the whole job.
+// The longest time that a client waited for the lock, without the time in the backlog.
+std::int64_t longest_client_wait_ns(const result& r);
 json fairness_section(const result& r);
 json hosts_section(const result& r);
 json provenance_section(const result& r);

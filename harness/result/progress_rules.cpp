@@ -151,7 +151,10 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
 std::optional<key_progress> progress_rules::leaked_until_expiry(const check::suspect_key& k) const {
   const bool is_explained =
       faulted_ || k.abandoned || run_.totals.errors.total() > 0 || has_.has(feature::fair);
-  if (is_explained || from_ns(k.blocked_until_ns) < since(k) + cleanup_delay) return std::nullopt;
+  // A hold ends when its release is sent, but the key stays locked while that is on its way.
+  const duration releasing{run_.totals[series::release].max_ns()};
+  if (is_explained || from_ns(k.blocked_until_ns) < since(k) + releasing + cleanup_delay)
+    return std::nullopt;
   return describe(k, progress_state::unconfirmed, "progress_leaked");
 }
 

@@ -159,7 +159,7 @@ json gap_section(const result& r) {
 
 json quantiles_section(const result& r) {
   // The checker also sees the waits of clients that died or never returned.
-  const stats::quantile_ns longest_wait{r.found.fairness.longest_wait_ns(),
+  const stats::quantile_ns longest_wait{longest_client_wait_ns(r),
                                         r.totals.longest_uncounted.censored};
   json j;
   j["response"] = over_all_attempts(r.responses(), r.bootstrap, r.job.seed,

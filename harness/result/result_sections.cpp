@@ -75,6 +75,16 @@ json build_json() {
 
 }  // namespace
 
+// The checker's wait ends when a call is given up, but a client library may grant it much later.
+std::int64_t longest_client_wait_ns(const result& r) {
+  const stats::histogram& overruns = r.totals.overruns;
+  const std::int64_t granted_ns =
+      overruns.empty() ? 0 : overruns.max_ns() + r.job.shortest_wait().count();
+  const bool has_backlog = r.job.arrives_by_rate();
+  return std::max({r.found.fairness.longest_wait_ns(), granted_ns,
+                   r.client && !has_backlog ? r.totals.longest_uncounted.value_ns : 0});
+}
+
 json fairness_section(const result& r) {
   const stats::fairness_totals& f = r.found.fairness;
   const auto of = [](const stats::histogram& h, double q) {
@@ -91,7 +101,7 @@ json fairness_section(const result& r) {
   j["bypass_p99"] = of(f.bypass(), 0.99);
   j["bypass_max"] = of(f.bypass(), 1);
   const bool has_waits = r.attempts() > 0 || f.longest_wait_ns() > 0;
-  j["longest_wait_ns"] = has_waits && !by_client.empty() ? json(f.longest_wait_ns()) : json();
+  j["longest_wait_ns"] = has_waits && !by_client.empty() ? json(longest_client_wait_ns(r)) : json();
   j["grants_per_client_min"] =
       by_client.empty() ? json() : json(*std::min_element(by_client.begin(), by_client.end()));
   j["grants_per_client_max"] =

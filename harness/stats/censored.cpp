@@ -1,6 +1,8 @@
 #include "harness/stats/censored.hpp"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 namespace lockmark::stats {
 namespace {
@@ -9,10 +11,27 @@ histogram& allocated(std::optional<histogram>& times, int digits) {
   return times ? *times : times.emplace(digits);
 }
 
-// A lower bound is rounded down, unlike the other values of a histogram.
-std::int64_t at_least_ns(const histogram& times, std::int64_t rank) {
-  if (rank >= times.count()) return times.max_ns();
-  return std::max(times.min_ns(), times.lowest_equivalent(times.value_at_rank(rank)));
+// The rank-th shortest time of any attempt. As a lower bound it is rounded down, unlike the other
+// values of a histogram.
+std::int64_t at_least_ns(const attempts& all, std::int64_t rank) {
+  std::vector<std::pair<std::int64_t, std::int64_t>> counts_by_time;
+  const auto add = [&](const histogram& times) {
+    if (times.empty()) return;
+    times.for_each_bucket([&](std::int64_t low_ns, std::int64_t, std::int64_t count) {
+      counts_by_time.emplace_back(std::max(low_ns, times.min_ns()), count);
+    });
+    --counts_by_time.back().second;  // the longest time is known exactly
+    counts_by_time.emplace_back(times.max_ns(), 1);
+  };
+  add(all.granted);
+  if (all.failed != nullptr && all.failed->refused) add(*all.failed->refused);
+  if (all.failed != nullptr && all.failed->others) add(*all.failed->others);
+  std::ranges::sort(counts_by_time);
+  for (const auto& [ns, count] : counts_by_time) {
+    rank -= count;
+    if (rank <= 0) return ns;
+  }
+  return counts_by_time.empty() ? 0 : counts_by_time.back().first;
 }
 
 }  // namespace
@@ -41,18 +60,10 @@ histogram failed_times::both() const {
 quantile_ns attempts::at_rank(std::int64_t rank) const {
   if (censored == 0) return {granted.value_at_rank(rank)};
   if (rank <= granted.count()) return {std::min(granted.value_at_rank(rank), granted.max_ns())};
-  rank -= granted.count();
-  quantile_ns found{.value_ns = granted.max_ns(), .censored = true};
-  if (failed == nullptr) return found;
-  if (const auto& refused = failed->refused) {
-    found.value_ns = std::max(found.value_ns, at_least_ns(*refused, rank));
-    found.refused = rank <= refused->count();
-    rank -= refused->count();
-  }
-  if (const auto& others = failed->others; others && !found.refused) {
-    found.value_ns = std::max(found.value_ns, at_least_ns(*others, rank));
-  }
-  return found;
+  const std::int64_t refusals = failed != nullptr && failed->refused ? failed->refused->count() : 0;
+  return {.value_ns = at_least_ns(*this, rank),
+          .censored = true,
+          .refused = rank <= granted.count() + refusals};
 }
 
 }  // namespace lockmark::stats

@@ -2,8 +2,9 @@
 //
 // A histogram of grants alone looks better the worse the lock gets. So attempts are ranked in four
 // groups: grants, refusals, other failures, and attempts without a time, such as dropped ones.
-// A quantile beyond the grants is censored. Its value is the longest time that any attempt up to
-// that rank took, so it was always observed, and it never reads below a smaller quantile.
+// A quantile beyond the grants is censored. Its value is that quantile of the times that all
+// attempts took, whatever their outcome. That is a lower bound, because an attempt that failed
+// would have needed longer for a grant.
 //
 // It formats nothing, and estimates no error (confidence.hpp).
 #pragma once
@@ -44,8 +45,8 @@ struct attempts {
 
   std::int64_t count() const { return granted.count() + censored; }
 
-  // The rank-th of all attempts, rank from 1; {0, false} if there are none. Never decreases from
-  // one rank to the next.
+  // The rank-th of all attempts, rank from 1; {0, false} if there are none. A censored value can
+  // be lower than the slowest grants.
   quantile_ns at_rank(std::int64_t rank) const;
 
   // HdrHistogram's convention: rank ceil(q * count). Censored exactly if the share of attempts

@@ -64,6 +64,20 @@ confidence_interval with_failed_times(confidence_interval redrawn, const confide
   return redrawn;
 }
 
+// A failure ranks behind every grant, so each smaller quantile is another lower bound for it.
+void keep_in_order(std::vector<quantile_estimate>& estimates) {
+  const auto raise = [](quantile_ns& bound, const quantile_ns& smaller) {
+    if (bound.censored) bound.value_ns = std::max(bound.value_ns, smaller.value_ns);
+  };
+  for (quantile_estimate& each : estimates) raise(each.value, each.interval.low);
+  for (quantile_estimate& each : estimates) {
+    for (const quantile_estimate& other : estimates) {
+      if (other.q < each.q) raise(each.value, other.value);
+    }
+    raise(each.interval.high, each.value);
+  }
+}
+
 }  // namespace
 
 std::int64_t samples_needed(double q) {
@@ -118,6 +132,7 @@ std::vector<quantile_estimate> estimate_quantiles(const attempts& all,
     }
     result.push_back(estimate);
   }
+  keep_in_order(result);
   return result;
 }
 

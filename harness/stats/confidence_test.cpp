@@ -49,24 +49,28 @@ TEST(censored, knows_its_extremes) {
 // never granted still lies above them: none is smaller than one before it.
 TEST(censored, never_reads_below_a_smaller_quantile) {
   histogram granted;
-  granted.record(timeout_ns / 2, 400);
-  granted.record(7 * timeout_ns, 500);
-  const failed_times failed = timeouts(100);
-  const attempts all{granted, 100, &failed};
-  quantile_ns last = all.at_rank(1);
-  for (std::int64_t rank = 2; rank <= all.count(); ++rank) {
-    const quantile_ns next = all.at_rank(rank);
-    EXPECT_LE(last.value_ns, next.value_ns) << rank;
-    EXPECT_LE(last.censored, next.censored) << rank;
-    last = next;
-  }
-  EXPECT_EQ(all.at_quantile(0.99), (quantile_ns{7 * timeout_ns, true}));
+  granted.record(timeout_ns / 2, 480);
+  granted.record(7 * timeout_ns, 40);
+  const failed_times failed = timeouts(480);
   interval_bootstrap series;
-  for (int i = 0; i < 20; ++i) series.add(granted, 100);
-  const std::vector<double> quantiles{0.5, 0.99};
-  const auto estimates = estimate_quantiles(all, series, quantiles, 1);
-  EXPECT_TRUE(estimates[1].interval.high.censored);
-  EXPECT_GE(estimates[1].interval.high.value_ns, estimates[0].interval.high.value_ns);
+  for (int i = 0; i < 20; ++i) series.add(granted, 480);
+  const std::vector<double> quantiles{0.9, 0.5};
+  const auto estimates = estimate_quantiles({granted, 480, &failed}, series, quantiles, 1);
+  EXPECT_EQ(estimates[1].value, quantile_ns{7 * timeout_ns});
+  EXPECT_EQ(estimates[0].value, (quantile_ns{7 * timeout_ns, true}));
+  for (const quantile_estimate& each : estimates) {
+    EXPECT_LE(each.interval.low.value_ns, each.value.value_ns);
+    EXPECT_EQ(each.interval.high, (quantile_ns{7 * timeout_ns, true}));
+  }
+}
+
+TEST(censored, is_not_raised_by_one_slow_grant) {
+  histogram granted = ramp(10);
+  granted.record(50 * timeout_ns);
+  const failed_times failed = timeouts(500);
+  const attempts all{granted, 500, &failed};
+  EXPECT_EQ(all.at_quantile(0.5), (quantile_ns{timeout_ns, true}));
+  EXPECT_EQ(all.at_quantile(1), (quantile_ns{50 * timeout_ns, true}));
 }
 
 TEST(censored, ranks_refusals_behind_grants_and_invents_no_time) {
@@ -75,7 +79,7 @@ TEST(censored, ranks_refusals_behind_grants_and_invents_no_time) {
   failed.record(500, true, 10);
   failed.record(20'000, true, 10);
   const attempts all{granted, 40, &failed};
-  EXPECT_EQ(all.at_rank(11), (quantile_ns{10'000, true, true}));
+  EXPECT_EQ(all.at_rank(11), (quantile_ns{1000, true, true}));
   EXPECT_EQ(all.at_rank(30), (quantile_ns{20'000, true, true}));
   EXPECT_EQ(all.at_rank(31), (quantile_ns{timeout_ns, true}));
   EXPECT_EQ(all.at_rank(50), (quantile_ns{timeout_ns, true})) << "a dropped attempt";

@@ -214,7 +214,7 @@ void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns, 
   e.not_granted += count;
   if (count <= 0 || clients_.size() > most_with_quantiles) return;
   if (!e.failures) e.failures = std::make_unique<failed_times>(failed_times{.digits = 2});
-  e.failures->record(waited_ns / count, refused, count);
+  e.failures->record(waited_ns, refused, count);
 }
 
 bool client_outcomes::starves(std::uint32_t client, const measurement& m) const {

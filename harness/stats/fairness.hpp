@@ -128,7 +128,7 @@ class client_outcomes {
   explicit client_outcomes(std::size_t clients);
 
   void granted(std::uint32_t client, std::int64_t response_ns, std::int64_t count = 1);
-  // `waited_ns`: of all `count` attempts together. `refused`: before their timeout.
+  // `waited_ns`: of each attempt. `refused`: before their timeout.
   void not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count = 1,
                    bool refused = false);
   // The part of any wait that lay in the window, whether or not its attempt counts.

@@ -50,7 +50,8 @@ std::string pairs_text(const outcome& o) {
 std::string headline_word(const outcome& o, const verdicts::verdict& v) {
   std::string word = verdict_of(o, v);
   if (word == "PASS") return v.word();
-  if (word == "REGRESSION" && v.word() != word) return fmt::format("{} ({})", word, v.word());
+  const bool is_red = v.is() == verdicts::grade::fail || v.is() == verdicts::grade::error;
+  if (is_red && v.word() != word) return fmt::format("{} ({})", word, v.word());
   return word == "INCONCLUSIVE" && o.is_invalid ? "INVALID" : word;
 }
 

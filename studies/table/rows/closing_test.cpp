@@ -146,5 +146,15 @@ TEST(closing, of_many_rows) {
   EXPECT_THAT(closing_text(violated), Not(HasSubstr("more")));
 }
 
+TEST(ranking, puts_a_faster_lock_last_if_it_refused_most_attempts) {
+  std::vector<row> rows(2);
+  for (row& r : rows) r.valid = true;
+  rows[0]["tps"] = {200};
+  rows[1]["tps"] = {100};
+  EXPECT_EQ(ranked(rows).front()["tps"].value, 200);
+  rows[0]["p50"] = {1000, true, {}, true};
+  EXPECT_EQ(ranked(rows).front()["tps"].value, 100);
+}
+
 }  // namespace
 }  // namespace lockmark::report

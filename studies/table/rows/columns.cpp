@@ -170,6 +170,10 @@ class metrics_layout {
     if (std::ranges::any_of(rows_, has_refused_percentile)) {
       all.push_back(text_of({"table_refused", {}}, in_));
     }
+    const auto refuses = [](const row& r) { return r["p50"].refused; };
+    if (std::ranges::any_of(rows_, refuses) && !std::ranges::all_of(rows_, refuses)) {
+      all.push_back(text_of({"table_refusing_loses", {}}, in_));
+    }
     for (const row& r : rows_) {
       if (has_refused_percentile(r)) all.push_back(text_of(grants_note(r, rows_), in_));
     }

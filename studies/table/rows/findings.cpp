@@ -42,6 +42,10 @@ bool broke_down(const row* r) {
          (open != nullptr && open->why.id == "verdict_stopped_granting");
 }
 
+bool mostly_refuses(const row* r) {
+  return (*r)["p50"].refused;
+}
+
 template <class Predicate>
 row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
   row_refs found;
@@ -267,6 +271,10 @@ void findings::add_brief_notes(layout_parts& to) const {
 }
 
 void findings::add_notes(layout_parts& to) const {
+  if (const row_refs refusing = rows_where(rows_, mostly_refuses);
+      !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {
+    to.notes.push_back(sentence_of({"table_refusing_loses", {}}, in_));
+  }
   if (!refused_.empty() && !is_brief_) to.notes.push_back(sentence_of({"table_refused", {}}, in_));
   for (const row* r : distinct(refused_)) {
     to.notes.push_back(sentence_of(grants_note(*r, rows_), in_));
@@ -315,6 +323,8 @@ row_refs findings::contenders(const row_refs& rows, const figure& f) const {
     return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r) ||
            std::ranges::count(broken, name(*r)) > 0;
   });
+  // Clients that are refused at once try again at once, which can raise the TPS.
+  if (!std::ranges::all_of(sorted, mostly_refuses)) std::erase_if(sorted, mostly_refuses);
   std::ranges::stable_sort(sorted, {},
                            [&](const row* r) { return sign * coordinate(r, f.name).value_or(0); });
   return sorted;

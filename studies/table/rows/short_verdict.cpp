@@ -34,8 +34,8 @@ std::vector<std::string> finding_lines(const sheet& to) {
   std::vector<verdicts::obligation> left = to.verdict.findings();
   std::erase_if(left, is_about_bound);
   // A failed probe is also a violation or a stuck key.
-  std::erase_if(left, [](const auto& o) {
-    return o.of == verdicts::kind::lock_probe && o.is == verdicts::state::refuted;
+  std::erase_if(left, [has_failed = to.verdict.is() == verdicts::grade::fail](const auto& o) {
+    return has_failed && o.of == verdicts::kind::lock_probe && o.is == verdicts::state::refuted;
   });
   std::vector<std::string> lines;
   while (!left.empty() && lines.size() < most_short_findings) {
