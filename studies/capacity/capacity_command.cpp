@@ -199,7 +199,7 @@ class capacity_command_run {
                                capacity::subject& what) const {
     const lock_kind& lock = context_.known.lock(job.lock);
     if (where.form != any_server_form && !lock.takes_any_option) return;
-    const declared_client client = ask_client(lock, lock_options(lock, job), where);
+    const declared_client client = ask_client(lock, lock_options(lock, job), where, job.prefix);
     what.renewable = client.has.has(feature::renewable);
     if (where.form != any_server_form) return;
     what.leased = client.has.has(feature::lease) || client.has_watchdog;

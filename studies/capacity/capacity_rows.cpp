@@ -125,7 +125,10 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
   what.leased = lock.has.has(feature::lease);
   what.shares_session = lock.has.has(feature::session_timeout);
   what.session_bound = lock.has.has(feature::session_bound);
-  what.polls = !lock.has.has(feature::server_wait);
+  const auto wait = job.job.options.find("wait");
+  what.polls = !lock.has.has(feature::server_wait) ||
+               (wait != job.job.options.end() &&
+                (wait->second == "nowait" || wait->second == "skip_locked"));
   what.is_external = backend_of(lock.name) == "exec";
   what.in_memory = where.form == "memory";
   return what;

@@ -60,6 +60,10 @@ capacity::observation observe(const run::result& r, const std::string& folder,
 
   o.granted_per_s = r.tps();
   o.granted_share = r.success_rate();
+  const auto& refused = r.totals.failed_service.times.refused;
+  if (refused && 2 * r.totals.counts[run::counter::refused_busy] > r.totals.counts.not_granted()) {
+    o.refused_after_s = static_cast<double>(refused->value_at_quantile(0.5)) / 1e9;
+  }
   o.dropped = r.totals.counts[run::counter::dropped];
   o.clients_all_busy = r.self.clients_all_busy && r.job.arrives_by_rate();
   for (const capacity::objective& goal : objectives) {

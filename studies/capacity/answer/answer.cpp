@@ -230,6 +230,8 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
 // Noise on the host blurs the limit under an objective, but not a throughput that is far too low.
 std::optional<answer> answer_from_full_load(const findings& f, const deployment& d) {
   constexpr double far_too_low = 2;
+  // Requests that fail at any rate lower the throughput without saturating anything.
+  if (answer_from_failures(f.search)) return std::nullopt;
   const full_load& full = f.search.saturated;
   const bool most_clients_queued =
       full.per_s.value * cycle_s(f) < 0.4 * static_cast<double>(full.clients);

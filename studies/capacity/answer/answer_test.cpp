@@ -55,6 +55,20 @@ TEST(capacity_answer, names_failures_that_do_not_depend_on_the_rate) {
   EXPECT_THAT(answer_line(f), StartsWith("NO server"));
 }
 
+TEST(capacity_answer, is_no_if_several_steps_below_the_wanted_rate_refuse_too_many) {
+  findings f = question(50, "one", "5ms", "p50<50ms");
+  const auto add_step = [&f](double rate) {
+    probed& step = f.search.probes.emplace_back();
+    step.what.rate_per_s = rate;
+    step.found.granted_share = 1 / (1 + (0.005 * rate));
+    step.found.objectives.emplace_back().late.attempts = 1000;
+  };
+  add_step(40);
+  EXPECT_THAT(answer_line(f), StartsWith("UNKNOWN"));
+  add_step(10);
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO failures"), HasSubstr("refused or timed out")));
+}
+
 TEST(capacity_answer, derives_no_number_of_clients_from_the_mean_rate_of_a_trace) {
   findings f = many_keys_with_limit(1000, 500);
   f.search.saturated.bottleneck = "pool";
@@ -120,6 +134,8 @@ TEST(capacity_answer, is_no_on_a_noisy_host_if_the_server_was_saturated_far_belo
   f.search.saturated.bottleneck = "server";
   f.search.saturated.server_was_saturated = true;
   EXPECT_THAT(answer_line(f), StartsWith("NO server"));
+  f.search.always_failing_share = 0.9;
+  EXPECT_THAT(answer_line(f), StartsWith("UNKNOWN failures"));
 }
 
 // One request in 200 is too few to move the p99, even if all of them time out.

@@ -71,6 +71,21 @@ TEST(capacity_plan, has_a_lease_that_covers_the_pause_and_shows_its_cost) {
   EXPECT_TRUE(planned(f, "key blocked after a crash")["blocked_s"].is_null());
 }
 
+TEST(try_lock_plan, has_no_queue_and_enough_shards_to_avoid_refusals) {
+  const findings waits = question(50, "one", "5ms", "p50<50ms");
+  config::job job = config::parse_job(waits.job, "test");
+  job.retry.kind = config::retry_policy::shape::none;
+  subject what = waits.what;
+  what.polls = true;
+  settings s;
+  s.objectives = waits.objectives;
+  s.wanted_per_s = waits.wanted_per_s;
+  const findings tries = first_findings(what, job, s);
+  EXPECT_EQ(planned(tries, "key blocked after a crash")["waiting_at_once"], 0);
+  EXPECT_EQ(size_deployment(waits, 50).shards, 1U);
+  EXPECT_GE(size_deployment(tries, 50).shards, 25U);
+}
+
 // A system whose true limits for keys and for the server are known.
 struct random_system {
   findings found;

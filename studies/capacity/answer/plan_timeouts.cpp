@@ -66,7 +66,7 @@ std::optional<plan_line> wait_line(const findings& f) {
     const auto own = tail_of(block.quantiles);
     if (own && (!waits || own->high_s > waits->high_s)) waits = own;
   }
-  if (!waits) return std::nullopt;
+  if (!waits || f.demand.patience_s == 0) return std::nullopt;
   const auto limit_ns = std::ranges::max(f.objectives, {}, &objective::limit_ns).limit_ns;
   const double s = generous(std::max(waits->high_s, static_cast<double>(limit_ns) / 1e9));
   return plan_line{"wait timeout",
@@ -210,14 +210,17 @@ plan_line crash_line(const findings& f, const deployment& d, const lease_basis& 
   }
   const double blocked_s = f.what.leased ? e.lease_s : e.renewed_s;
   const double queued = key_per_s * blocked_s;
-  const double waiting = key_per_s * std::min(blocked_s, f.wait_s);
+  const double waiting = key_per_s * std::min(blocked_s, f.demand.patience_s);
   line.value = "up to " + seconds_text(blocked_s);
   line.why = fmt::format("Meanwhile, {} for the hottest key{}.", requests_text(queued),
                          d.shards > 1 ? " after the split" : "");
-  if (queued >= 1.5 && f.wait_s < blocked_s) {
-    line.why += fmt::format(
-        " With the job's wait timeout of {}, the queue reaches {:.0f}, and {} of them fail.",
-        seconds_text(f.wait_s), std::ceil(waiting), percent_text(1 - (waiting / queued)));
+  if (f.demand.patience_s == 0) {
+    line.why += " All of them are refused, because the clients do not wait.";
+  } else if (queued >= 1.5 && f.demand.patience_s < blocked_s) {
+    line.why +=
+        fmt::format(" Clients give up after {}, so the queue reaches {:.0f}, and {} of them fail.",
+                    seconds_text(f.demand.patience_s), std::ceil(waiting),
+                    percent_text(1 - (waiting / queued)));
   }
   line.data["blocked_s"] = blocked_s;
   line.data["queued_requests"] = queued;

@@ -317,6 +317,7 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
   limits.step_s = to_seconds(settings_.probe);
   limits.longest_step_s = to_seconds(settings_.probe_at_most);
   limits.has_steady_arrivals = like.trace_file.empty();
+  limits.expects_refusals = found_.demand.patience_s < found_.wait_s;
   rate_search search(settings_.objectives, guess_per_s, limits);
   const config::job job = search_job(like, guess_per_s, limits.budget_s, to);
   std::vector<observation> seen;
@@ -353,7 +354,7 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
 void study::compare_with_model() {
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   if (!keys || found_.what.optimistic || found_.what.holders != 1 || found_.trace ||
-      job_.loop == config::loop_kind::open)
+      found_.demand.patience_s == 0 || job_.loop == config::loop_kind::open)
     return;
   for (const probed& p : found_.search.probes) {
     if (p.verdict != outcome::passes) continue;

@@ -73,6 +73,16 @@ bool fails_at_any_rate(const observation& lone, const observation& many) {
          many.granted_share > 0.8 * lone.granted_share;
 }
 
+// A client library may give up on a busy key long before the job's timeout. Refusals without
+// contention have another cause. A release shows how long one request takes under that load.
+void measure_patience(findings& f, const observation& crowded, const observation& apart) {
+  if (!crowded.refused_after_s || apart.granted_share < 1) return;
+  const double one_try_s = (2 * moments_of(crowded.release).mean_s) + (f.demand.mean_hold_s / 4);
+  const double seen_s = *crowded.refused_after_s <= one_try_s ? 0 : *crowded.refused_after_s;
+  f.demand.patience_s = std::min(f.demand.patience_s, seen_s);
+  if (f.hottest_period) f.hottest_period->demand.patience_s = f.demand.patience_s;
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.bottleneck == "clients" || o.bottleneck == "server";
 }
@@ -225,6 +235,7 @@ bool study::measure_basics() {
   const bounds wait = wait_of_granted(alone, lone.wait);
   found_.lone_wait_s = wait.value;
   crowded_ = saturate(job_, {}, found_.search.saturated);
+  measure_patience(found_, crowded_, apart_);
   if (!crowded_.transfer.empty()) {
     found_.least_handoff_s = least_handoff_s(crowded_, alone, wait.value);
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -36,7 +37,8 @@ struct key_demand {
   double burst_factor = 1;
   // For each objective, the rate above which a trace's bursts make `hopeless_share()` late.
   std::vector<double> hopeless_per_s;
-  double holders = 1;  // of one key at a time
+  double holders = 1;            // of one key at a time
+  double patience_s = HUGE_VAL;  // how long a request waits for its key before it fails
 
   // The share of the time for which the hottest key would have to be held. It can exceed 1.
   double utilization(double rate_per_s) const;

@@ -47,6 +47,18 @@ TEST(key_demand, follows_the_distribution) {
   EXPECT_EQ(fitting_split(demand_on("uniform(1000000)", "5ms", "p99<20ms"), 200'000), 1U);
 }
 
+TEST(key_demand, allows_one_request_in_a_hundred_to_give_up) {
+  key_demand demand = demand_on("one", "10ms", "p50<20ms");
+  const double patient_per_s = key_limit_per_s(demand);
+  demand.patience_s = 0.03;
+  EXPECT_LT(key_limit_per_s(demand), 0.7 * patient_per_s);
+  // Erlang B tables give these loads for a loss of 1 %.
+  demand.patience_s = 0;
+  EXPECT_NEAR(key_limit_per_s(demand) * 0.01, 0.0101, 0.0001);
+  demand.holders = 10;
+  EXPECT_NEAR(key_limit_per_s(demand) * 0.01, 4.46, 0.01);
+}
+
 TEST(key_demand, allows_for_several_holders) {
   config::job job = config::default_job();
   job.hold.first = std::chrono::milliseconds{10};

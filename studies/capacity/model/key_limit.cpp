@@ -6,6 +6,7 @@
 #include <span>
 
 #include "studies/capacity/model/queue_model.hpp"
+#include "studies/capacity/search/probe.hpp"
 #include "studies/capacity/search/search_conclusion.hpp"
 
 namespace lockmark::capacity {
@@ -13,37 +14,66 @@ namespace {
 
 constexpr double highest_key_limit_per_s = 1e12;
 
-// The share of the requests that wait too long for these keys, as a multiple of the allowed share.
-// Infinite if a key cannot keep up.
+// The share of the requests that wait for these keys for longer than `limit_s`. Infinite if a key
+// cannot keep up.
+double late_share(const key_demand& demand, std::span<const key_group> groups, double rate_per_s,
+                  const lock_overhead& lock, double limit_s) {
+  // A polling client also waits for its next try, for which half of the limit is set aside.
+  if (lock.polls) limit_s /= 2;
+  const double patience_s = std::max(limit_s - lock.per_grant_s, limit_s / 10);
+  double late = 0;
+  for (const key_group& group : groups) {
+    const double hold_s = group.hold_s / demand.holders;
+    const double extra_s = lock.per_grant_s / demand.holders;
+    const service_time service{.mean_s = hold_s + extra_s,
+                               .second_moment_s2 = (demand.hold_second_moment * hold_s * hold_s) +
+                                                   (extra_s * ((2 * hold_s) + extra_s))};
+    const std::optional<waiting> queue = predict(service, rate_per_s * group.share);
+    if (!queue) return HUGE_VAL;
+    // The model underestimates short waits behind a hold of constant length.
+    const double behind_one_hold = rate_per_s * group.share * (service.mean_s - patience_s);
+    double waits = std::max(behind_one_hold, queue->share_beyond(patience_s));
+    // It also underestimates long waits behind the rare long holds of a heavy tail.
+    if (demand.hold_sigma > 0 && hold_s > 0) {
+      const double blocked =
+          rate_per_s * group.share * lognormal_excess_s(hold_s, demand.hold_sigma, patience_s);
+      waits = std::max(waits, blocked / (1 - queue->utilisation + blocked));
+    }
+    late += group.keys * group.share * waits;
+  }
+  return late;
+}
+
+// The share of the requests that find every place of their key taken, if nobody waits. Erlang's
+// loss formula gives it for any distribution of hold times.
+double refused_share(const key_demand& demand, std::span<const key_group> groups, double rate_per_s,
+                     const lock_overhead& lock) {
+  double refused = 0;
+  for (const key_group& group : groups) {
+    const double load = rate_per_s * group.share * (group.hold_s + lock.per_grant_s);
+    double loss = 1;
+    for (int places = 1; places <= demand.holders && loss > 0; ++places) {
+      loss = load * loss / (places + (load * loss));
+    }
+    refused += group.keys * group.share * loss;
+  }
+  return refused;
+}
+
+// The share of the requests that fail or wait too long, as a multiple of the allowed share.
 double lateness(const key_demand& demand, std::span<const key_group> groups, double rate_per_s,
                 const lock_overhead& lock) {
   rate_per_s *= demand.burst_factor;
-  double worst = 0;
+  const auto not_granted_within = [&](double limit_s) {
+    return demand.patience_s == 0 ? refused_share(demand, groups, rate_per_s, lock)
+                                  : late_share(demand, groups, rate_per_s, lock, limit_s);
+  };
+  double worst = std::isinf(demand.patience_s)
+                     ? 0
+                     : not_granted_within(demand.patience_s) / (1 - enough_granted);
   for (const objective& goal : demand.objectives) {
-    // A polling client also waits for its next try, for which half of the limit is set aside.
-    const double limit_s = static_cast<double>(goal.limit_ns) / (lock.polls ? 2e9 : 1e9);
-    const double patience_s = std::max(limit_s - lock.per_grant_s, limit_s / 10);
-    double late = 0;
-    for (const key_group& group : groups) {
-      const double hold_s = group.hold_s / demand.holders;
-      const double extra_s = lock.per_grant_s / demand.holders;
-      const service_time service{.mean_s = hold_s + extra_s,
-                                 .second_moment_s2 = (demand.hold_second_moment * hold_s * hold_s) +
-                                                     (extra_s * ((2 * hold_s) + extra_s))};
-      const std::optional<waiting> queue = predict(service, rate_per_s * group.share);
-      if (!queue) return HUGE_VAL;
-      // The model underestimates short waits behind a hold of constant length.
-      const double behind_one_hold = rate_per_s * group.share * (service.mean_s - patience_s);
-      double waits = std::max(behind_one_hold, queue->share_beyond(patience_s));
-      // It also underestimates long waits behind the rare long holds of a heavy tail.
-      if (demand.hold_sigma > 0 && hold_s > 0) {
-        const double blocked =
-            rate_per_s * group.share * lognormal_excess_s(hold_s, demand.hold_sigma, patience_s);
-        waits = std::max(waits, blocked / (1 - queue->utilisation + blocked));
-      }
-      late += group.keys * group.share * waits;
-    }
-    worst = std::max(worst, late / goal.allowed());
+    const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+    worst = std::max(worst, not_granted_within(limit_s) / goal.allowed());
   }
   return worst;
 }

@@ -29,7 +29,8 @@ struct lock_overhead {
 
 // The functions below are estimates from a queue model (M/G/1) for each key.
 
-// The rate at which waiting for keys alone breaks an objective. Infinite if it never does.
+// The rate at which waiting for keys alone breaks an objective, or fails too many requests.
+// Infinite if it never does.
 double key_limit_per_s(const key_demand& demand, const lock_overhead& lock = {});
 // The number of parts that the busy keys need at this rate, with the margin of a plan.
 std::uint64_t fitting_split(const key_demand& demand, double rate_per_s,

@@ -99,6 +99,11 @@ void add_brief_answer(const json& study, report::sheet& to) {
   to.sections.back().add_all(lines, report::text_role::paragraph);
   add_answer(study, first, to);
   add_next_step(look(study, {"answer"}), to);
+  const int status_of_answer = verdict_of(study) == "NO" ? 1 : verdict_of(study) == "YES" ? 0 : 3;
+  if (const int status = to.verdict.exit_status(); status != 0 && status != status_of_answer) {
+    to.conclusion.add(
+        {to.verdict.headline(), report::text_role::headline, report::tone_of(to.verdict)});
+  }
 }
 
 }  // namespace

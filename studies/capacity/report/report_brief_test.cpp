@@ -61,6 +61,14 @@ TEST(capacity_brief, shows_that_a_study_ended_early) {
   EXPECT_THAT(screen_with({f}), HasSubstr("the server was lost"));
 }
 
+TEST(capacity_brief, shows_an_error_whatever_the_answer_is) {
+  for (const double wanted_per_s : {2000, 9000, 20'000}) {
+    findings f = searched_for(wanted_per_s);
+    f.ended_early = {.why = "the server was lost", .exit_status = 2};
+    EXPECT_THAT(screen_with({f}), HasSubstr("ERROR: ")) << wanted_per_s;
+  }
+}
+
 TEST(capacity_brief, keeps_the_worst_of_many_locks) {
   std::vector<findings> all(20, searched_for(2000));
   all.back().what.lock = "slow/lock";

@@ -27,15 +27,13 @@ bool confirmation::was_disturbed() const {
 
 bool confirmation::is_lost(double more_attempts) const {
   const double all = static_cast<double>(attempts()) + more_attempts;
-  double failed = 0;
   for (const probe_result& b : blocks_) {
     if (b.overloaded || b.dropped > 0) return true;
-    failed += (1 - b.granted_share) * static_cast<double>(b.objectives.front().late.attempts);
   }
   for (std::size_t i = 0; !blocks_.empty() && i < blocks_.front().objectives.size(); ++i) {
     if (late(i) > (blocks_.front().objectives[i].allowed * all) + 1e-6) return true;
   }
-  return failed > (1 - enough_granted) * all;
+  return false;
 }
 
 bool confirmation::is_marginal() const {

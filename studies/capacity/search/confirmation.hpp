@@ -16,7 +16,7 @@ class confirmation {
 
   explicit confirmation(double rate_per_s) : rate_per_s_(rate_per_s) {}
 
-  void add(const probe_result& block) { blocks_.push_back(block); }
+  void add(const probe_result& block) { blocks_.push_back(with_grant_objective(block)); }
 
   double rate_per_s() const { return rate_per_s_; }
   std::size_t blocks() const { return blocks_.size(); }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ struct observation {
   double granted_per_s = 0;   // optimistic: commits
   double granted_share = 1;   // of all attempts
   std::uint64_t dropped = 0;  // due, but never begun
+  // The median time of a refusal, if most failed attempts were refused before their timeout.
+  std::optional<double> refused_after_s;
   bool clients_all_busy = false;
   std::vector<stretches> against;                   // one per objective
   std::vector<stats::quantile_estimate> quantiles;  // of responses, as requested

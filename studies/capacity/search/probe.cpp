@@ -76,16 +76,27 @@ bool misses_only_grants(const probe_result& r) {
          std::ranges::all_of(r.objectives, is_met);
 }
 
+probe_result with_grant_objective(probe_result r) {
+  share_bounds failed = r.objectives.front().late;
+  failed.share = 1 - r.granted_share;
+  // Wilson's score interval, with 99.5 % on each side as for the other objectives.
+  constexpr double z = 2.576;
+  const double spread = z * z / std::max(1.0, failed.worth);
+  const double center = failed.share + (spread / 2);
+  const double margin = std::sqrt(spread * ((failed.share * r.granted_share) + (spread / 4)));
+  failed.low = (center - margin) / (1 + spread);
+  failed.high = (center + margin) / (1 + spread);
+  r.objectives.push_back({.allowed = 1 - enough_granted, .late = failed});
+  return r;
+}
+
 step_sample sample_of(double rate_per_s, const probe_result& r, std::size_t objective) {
   const probe_result::against& o = r.objectives[objective];
   step_sample s{
       .rate_per_s = rate_per_s, .late = o.late, .stalls_s = o.stalls_s, .disturbed = r.disturbed};
-  // A low percentile does not show failed attempts.
-  const bool too_many_failed =
-      r.granted_share < enough_granted && o.allowed > 1.001 * (1 - enough_granted);
   // The queue also grows during one long stall.
   const bool stalled = s.rare_stall_s() > std::max(0.2, 0.1 * s.length_s());
-  s.overloaded = (could_not_keep_up(r) || too_many_failed) && !stalled;
+  s.overloaded = could_not_keep_up(r) && !stalled;
   return s;
 }
 

@@ -76,4 +76,7 @@ step_sample sample_of(double rate_per_s, const probe_result& r, std::size_t obje
 // Whether the step kept up and met every latency objective, but too many of its requests failed.
 bool misses_only_grants(const probe_result& r);
 
+// Adds `enough_granted` as a last objective, for which the failed attempts are the late ones.
+probe_result with_grant_objective(probe_result r);
+
 }  // namespace lockmark::capacity

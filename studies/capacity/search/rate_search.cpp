@@ -59,6 +59,7 @@ rate_search::rate_search(std::vector<objective> objectives, double guess_per_s,
     evidence_.emplace_back(o, limits_.ceiling_per_s);
     attempts_needed_ = std::max(attempts_needed_, static_cast<double>(o.attempts_needed()));
   }
+  if (limits_.expects_refusals) add_grant_objective();
   // The time to compute an estimate grows with the number of steps.
   const double shortest_s = std::min(limits_.budget_s / 60, limits_.longest_step_s);
   limits_.step_s = std::clamp(limits_.step_s, shortest_s, limits_.budget_s / 16);
@@ -112,27 +113,43 @@ void rate_search::try_wanted(const probe& last, const probe_result& r) {
   }
 }
 
+// A low percentile does not show failed attempts, so their share becomes an objective of its own.
+// It needs as many attempts as p99, which is why it applies only if requests are known to fail.
+void rate_search::add_grant_objective() {
+  const auto covers_it = [](const objective_evidence& e) {
+    return e.allowed() <= 1.001 * (1 - enough_granted);
+  };
+  if (std::ranges::any_of(evidence_, covers_it)) return;
+  const objective granted{.quantile = enough_granted, .limit_ns = objectives_.front().limit_ns};
+  attempts_needed_ = std::max(attempts_needed_, static_cast<double>(granted.attempts_needed()));
+  objective_evidence& added = evidence_.emplace_back(granted, limits_.ceiling_per_s);
+  for (const step_sample& earlier : grant_samples_) added.add(earlier);
+}
+
+void rate_search::add_evidence(const probe& step, const probe_result& r) {
+  for (std::size_t i = 0; i < objectives_.size(); ++i) evidence_[i].add(evidence_of(step, r, i));
+  if (misses_only_grants(r)) add_grant_objective();
+  grant_samples_.push_back(sample_of(step.rate_per_s, with_grant_objective(r), objectives_.size()));
+  if (evidence_.size() > objectives_.size()) evidence_.back().add(grant_samples_.back());
+}
+
 void rate_search::add_closing_step(const probe& step, const probe_result& r) {
-  for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(step, r, i));
+  add_evidence(step, r);
   is_confirmed_ = is_confirmed_ && confirmation_ && holds(*confirmation_);
 }
 
-outcome rate_search::tell(const probe_result& r, double took_s) {
-  if (!next_) return judge(r);
+outcome rate_search::tell(const probe_result& measured, double took_s) {
+  if (!next_) return judge(measured);
   const probe done = *std::exchange(next_, std::nullopt);
   spent_s_ += took_s;
   highest_per_s_ = std::max(highest_per_s_, done.rate_per_s);
-  for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(done, r, i));
-  // Confirming the share of granted requests takes as many attempts as the matching percentile.
-  if (misses_only_grants(r)) {
-    const objective granted{.quantile = enough_granted};
-    attempts_needed_ = std::max(attempts_needed_, static_cast<double>(granted.attempts_needed()));
-    is_limited_by_grants_ = true;
-  }
+  add_evidence(done, measured);
+  const probe_result r =
+      evidence_.size() > objectives_.size() ? with_grant_objective(measured) : measured;
   const bool is_block = done.phase == search_phase::confirm;
-  if (is_block && confirmation_) confirmation_->add(r);
+  if (is_block && confirmation_) confirmation_->add(measured);
   if (wanted_ && !has_met_wanted_.has_value()) {
-    try_wanted(done, r);
+    try_wanted(done, measured);
   } else if (is_confirming_) {
     confirm(done);
   } else if (done.phase == search_phase::ramp) {

@@ -34,6 +34,8 @@ struct search_limits {
   bool has_steady_arrivals = true;
   // This rate is tried first. It counts as confirmed if the rest of the search agrees. 0: none.
   double wanted_per_s = 0;
+  // Requests can fail without any overload, because clients give up before their timeout.
+  bool expects_refusals = false;
 };
 
 class rate_search {
@@ -49,7 +51,7 @@ class rate_search {
   std::optional<probe> next() const { return next_; }
   // `took_s` includes the pause after the step. Returns the outcome of this step alone. A block of
   // the confirmation passes if lies_within() is true.
-  outcome tell(const probe_result& r, double took_s);
+  outcome tell(const probe_result& measured, double took_s);
   // Adds the evidence of a step that was made after the search had ended.
   void add_closing_step(const probe& step, const probe_result& r);
 
@@ -65,6 +67,8 @@ class rate_search {
   double spent_s() const { return spent_s_; }
 
  private:
+  void add_grant_objective();
+  void add_evidence(const probe& step, const probe_result& r);
   step_sample evidence_of(const probe& step, const probe_result& r, std::size_t objective) const;
 
   // Choosing the next step, in rate_search.cpp.
@@ -103,7 +107,8 @@ class rate_search {
   double attempts_needed_ = 0;
   double enough_per_s_ = HUGE_VAL;
   double floor_per_s_ = 0;  // a rate so low that the load should hardly delay any attempt
-  std::vector<objective_evidence> evidence_;  // one per objective
+  std::vector<objective_evidence> evidence_;  // one per objective, and maybe one for the grants
+  std::vector<step_sample> grant_samples_;
   std::optional<probe> next_;
   std::optional<confirmation> wanted_;
   std::optional<bool> has_met_wanted_;
@@ -112,7 +117,6 @@ class rate_search {
   double failed_per_s_ = HUGE_VAL;            // the rate of the last abandoned confirmation
   bool is_confirming_ = false;
   bool is_confirmed_ = false;
-  bool is_limited_by_grants_ = false;  // see misses_only_grants()
   double spent_s_ = 0;
   double highest_per_s_ = 0;
   bool anything_held_ = false;

@@ -86,15 +86,14 @@ search_conclusion rate_search::conclusion() const {
   }
   conclude_floor(c);
   if (c.ending == search_ending::no_rate) return c;
-  // Short steps without a failure would put such a limit far too high.
-  if (c.confirmed_per_s || !is_limited_by_grants_) conclude_limit(c);
+  conclude_limit(c);
   if (!c.confirmed_per_s) explain_failure(c);
   return c;
 }
 
 void rate_search::conclude_floor(search_conclusion& c) const {
   double worst = -1;
-  for (std::size_t i = 0; i < evidence_.size(); ++i) {
+  for (std::size_t i = 0; i < objectives_.size(); ++i) {
     const objective_evidence& e = evidence_[i];
     bounds floor = bound_floor(e.steps(), floor_steps_per_s(), interval_tail);
     const bounds stalled = bound_stalled_share(e.steps(), e.low_per_s(), interval_tail);

@@ -266,8 +266,32 @@ TEST(rate_search, claims_no_rate_from_too_few_attempts_if_refusals_are_the_limit
       search.tell(r, step->length_s + 0.15);
     }
     EXPECT_FALSE(search.conclusion().confirmed_per_s) << seed;
-    EXPECT_FALSE(search.conclusion().limit) << seed;
+    EXPECT_LT(search.conclusion().limit.value_or(rate_interval{}).low, 2 / 0.99) << seed;
   }
+}
+
+// By Erlang's loss formula, a try-lock refuses 1 % of the requests at a load of 0.0101 per key.
+TEST(rate_search, finds_the_rate_at_which_a_try_lock_refuses_too_many) {
+  int confirmed = 0;
+  int too_high = 0;
+  int missed = 0;
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
+    const objective goal{.quantile = seed % 2 == 0 ? 0.5 : 0.9, .limit_ns = 100'000'000};
+    const lock_behavior lock{.constant_s = 0.02, .keys = 150U << (seed % 3), .wait_s = 1e-9};
+    const double limit_per_s = 0.0101 * lock.most_per_s();
+    rate_search search(
+        {goal}, 10 * limit_per_s,
+        {.budget_s = 45, .step_s = 4, .longest_step_s = 60, .expects_refusals = seed < 12});
+    stepper steps(search, {goal}, 1'000'000'000, [](const probed&, const observation&) {});
+    simulated_lock(lock, seed).follow(steps);
+    const search_conclusion end = search.conclusion();
+    confirmed += end.confirmed_per_s ? 1 : 0;
+    too_high += end.confirmed_per_s > limit_per_s ? 1 : 0;
+    missed += end.limit && (end.limit->low > limit_per_s || end.limit->high < limit_per_s) ? 1 : 0;
+  }
+  EXPECT_GE(confirmed, 12);
+  EXPECT_LE(too_high, 1);
+  EXPECT_LE(missed, 2);
 }
 
 }  // namespace
