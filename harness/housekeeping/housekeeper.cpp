@@ -112,11 +112,11 @@ void housekeeper::stop() {
   wake_.set();
 }
 
-task<void> housekeeper::finish() {
+task<void> housekeeper::finish(duration within) {
   if (!admin_) co_return;
   stop();
   co_await background_.join();
-  co_await admin_->close(loop_.now() + close_timeout);
+  co_await admin_->close(loop_.now() + std::max(close_timeout, within));
 }
 
 std::string housekeeper::leftovers(const std::string& wipe_error, const std::string& target,

@@ -7,6 +7,7 @@
 #include "drivers/memory/memory.hpp"
 #include "harness/load/batching.hpp"
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/result_json.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/run/testing/simulated_adapter.hpp"
 #include "workloads/workloads.hpp"
@@ -136,6 +137,8 @@ TEST(batches, check_the_hold_after_a_late_grant) {
   const result broken = run_adapter(job, late);
   EXPECT_EQ(broken.totals.counts[counter::doubt_deadline], 1U);
   EXPECT_GT(broken.found.certain_violations, 0U);
+  EXPECT_GE(broken.totals.overruns.max_ns(), 900'000'000);
+  EXPECT_GE(to_json(broken)["fairness"]["longest_wait_ns"], 1'000'000'000);
 }
 
 // The run lasts 4 s. A call that returns soon after it is only late.

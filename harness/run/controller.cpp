@@ -325,7 +325,7 @@ task<void> run_controller::measure(result& r) {
   }
   co_await wait_until(start, phase::warming_up, went_);
   window_began_ = {collector_->latest(&gauges::busy_ns), pool_.cpu_elsewhere_ns(), proxies_cpu_ns(),
-                   sample_host()};
+                   sample_host(), loop_.now()};
   watch_->begin_window(r);
   r.window_start_ns = to_ns(start);
   r.how = ending::complete;
@@ -356,7 +356,9 @@ task<void> run_controller::end_window(result& r) {
   if (!job_.cooldown) pool_.stop();
   r.window_ns = to_ns(end) - r.window_start_ns;
   const host_sample host_after = sample_host();
-  const auto length = static_cast<double>(r.window_ns);
+  // The samples can be further apart than the window is long.
+  const auto length = static_cast<double>(
+      std::max(r.window_ns, to_ns(loop_.now()) - to_ns(window_began_.sampled_at)));
   const std::int64_t cpu_ns = host_after.process_cpu_ns - window_began_.host.process_cpu_ns +
                               pool_.cpu_elsewhere_ns() - window_began_.elsewhere_ns;
   r.harness_cpu = static_cast<double>(cpu_ns) / length;
@@ -457,6 +459,9 @@ task<void> run_controller::drain(result& r) {
   // A second connection has a wait of its own.
   const duration patience =
       (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
+  // An attempt that is hurried still has to finish its acquire and its releases.
+  const duration last_calls =
+      2 * (patience + pool_allowance_of(job_.connections, job_.longest_wait()));
   awake_time draining(since);
   bool hurried = false;
   while (!pool_.all_quiet() || !faults_.over()) {
@@ -474,7 +479,7 @@ task<void> run_controller::drain(result& r) {
       pool_.hurry();
       hurried = true;
     }
-    const bool is_stuck = !pool_.all_quiet() && waited > 3 * patience + calls_.patience();
+    const bool is_stuck = !pool_.all_quiet() && waited > patience + last_calls + calls_.patience();
     if (is_stuck && !give_up_on_clients(r)) break;
   }
   co_await watch_->end();

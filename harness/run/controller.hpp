@@ -134,6 +134,7 @@ class run_controller {
     std::int64_t elsewhere_ns = 0;
     std::int64_t proxies_ns = 0;
     host_sample host{};
+    time_point sampled_at{};
   } window_began_;
 };
 

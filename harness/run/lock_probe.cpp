@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <exception>
 #include <stdexcept>
 #include <vector>
 
@@ -91,6 +92,7 @@ class lock_probe {
   time_point give_up_at_;
   time_point may_be_held_until_{};  // because of a call that is in doubt
   bool was_granted_ = false;
+  bool is_changing_key_ = false;  // in a release, or in an acquire of the free key
   // After an error or a stall, a refusal no longer proves that a release had no effect.
   bool trusts_refusals_ = true;
   int blocked_ = 0;  // periods
@@ -111,6 +113,7 @@ instance lock_probe::model() const {
 
 task<probe_finding> lock_probe::run() {
   probe_finding found;
+  std::exception_ptr fatal;
   try {
     co_await connect();
     found = co_await decide();
@@ -121,6 +124,13 @@ task<probe_finding> lock_probe::run() {
         "1.5 s after its release, twice (set probe=false if the lock has a minimum hold time)"};
   } catch (const std::exception& e) {
     found = inconclusive(e.what());
+    // A call that fails halfway can leave the key locked. The load would then never reach the
+    // error, and would report the lock as stuck.
+    if (is_changing_key_ && !setup_.external) fatal = std::current_exception();
+  }
+  if (fatal) {
+    co_await finish(false);
+    std::rethrow_exception(fatal);
   }
   if (!found.has_failed()) co_await time_lone_calls(found);
   co_await finish(!found.has_failed());
@@ -266,7 +276,9 @@ task<grant> lock_probe::take(session& who, std::uint32_t client) {
     const request r = request_of(client, latency_ ? free_key_wait + 2 * latency() : first_wait);
     clients_.forget_error();
     const time_point sent = loop_.now();
+    is_changing_key_ = true;
     const auto reply = co_await clients_.acquire(who, r);
+    is_changing_key_ = false;
     const time_point now = loop_.now();
     if (reply.done()) {
       fastest_acquire_ = std::min(fastest_acquire_, now - sent);
@@ -311,7 +323,9 @@ task<outcome<nothing>> lock_probe::release(session& who, std::uint32_t client) {
   std::erase(held_, holder{&who, client});
   clients_.forget_error();
   const time_point sent = loop_.now();
+  is_changing_key_ = true;
   const auto reply = co_await who.release(request_of(client, first_wait));
+  is_changing_key_ = false;
   if (reply.done()) fastest_release_ = std::min(fastest_release_, loop_.now() - sent);
   if (reply.done() || reply.refused(refusal::conflict)) co_return reply;
   if (reply.refused(refusal::not_owner)) {

@@ -24,7 +24,8 @@ struct probe_record {
 inline constexpr duration lock_probe_within = std::chrono::seconds{60};
 
 // Uses the last key of a prepared driver, and closes its sessions. `server` is the result of
-// prepare(). An error or an interrupt makes the finding inconclusive. `s` must outlive the task.
+// prepare(). An error or an interrupt makes the finding inconclusive, but if a built-in driver
+// throws while it takes or frees the key, so does the task. `s` must outlive the task.
 task<probe_finding> probe_lock(loop& l, const setup& s, description server);
 
 // Ends a run before its load. REQUIRES: r.probe has failed.

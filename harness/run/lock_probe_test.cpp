@@ -24,6 +24,8 @@ struct quirks {
   duration fixed_lease{};  // replaces the requested one, and the client is not told
   double refused_share = 0;
   int most_sessions = 100;
+  bool throws_after_grant = false;
+  bool throws_before_release = false;
 };
 
 struct session_counts {
@@ -38,6 +40,11 @@ class quirky_session final : public passing_session {
 
   task<outcome<grant>> acquire(request r) override {
     if (std::bernoulli_distribution(quirks_.refused_share)(random_)) co_return refusal::busy;
+    if (quirks_.throws_after_grant) {
+      const auto reply = co_await passing_session::acquire(r);
+      if (reply.done()) throw no_server("permission denied");
+      co_return reply;
+    }
     if (quirks_.fixed_lease == 0s) co_return co_await passing_session::acquire(r);
     r.lease = quirks_.fixed_lease;
     const auto reply = co_await passing_session::acquire(r);
@@ -45,6 +52,7 @@ class quirky_session final : public passing_session {
     co_return grant{.token = reply.value().token};
   }
   task<outcome<nothing>> release(request r) override {
+    if (quirks_.throws_before_release) throw no_server("permission denied");
     if (quirks_.ignores_release) co_return nothing{};
     co_return co_await passing_session::release(r);
   }
@@ -160,6 +168,14 @@ TEST_F(lock_probe_test, fails_a_lock_that_always_grants_before_any_load) {
     EXPECT_EQ(r.attempts(), 0U);
     EXPECT_GT(r.started_wall_ns, 0);
     EXPECT_EQ(to_json(r).at("verdict").at("held"), false);
+  }
+}
+
+TEST_F(lock_probe_test, reports_a_fatal_error_that_leaves_the_key_locked) {
+  for (const quirks q : {quirks{.throws_after_grant = true}, {.throws_before_release = true}}) {
+    EXPECT_THAT([&] { run("memory/try_lock", q); },
+                testing::ThrowsMessage<no_server>(HasSubstr("permission denied")));
+    EXPECT_EQ(sessions_.open, 0);
   }
 }
 

@@ -129,6 +129,32 @@ TEST(observed_times, tell_refusals_from_timeouts) {
   }
 }
 
+TEST(observed_times, call_the_same_attempts_refused_as_the_counts_do) {
+  for (const behind_job how : {behind_job::memory, behind_job::adapter}) {
+    for (const char* lock : {"lock=memory/lock", "lock=memory/try_lock"}) {
+      for (const char* wait : {"wait=500us", "wait=1ms", "wait=10ms"}) {
+        for (const char* retry : {"retry=none", "retry=fixed(2ms)", "retry=fixed(1s)"}) {
+          SCOPED_TRACE(fmt::format("{} {} {} {}", static_cast<int>(how), lock, wait, retry));
+          const result r = run_shipped("contended",
+                                       {lock, wait, retry, "hold=30ms", "load.think=10ms",
+                                        "warmup=0s", "stop.duration=200ms", "stop.samples=0"},
+                                       how);
+          const auto& refused = r.totals.failed_response.times.refused;
+          EXPECT_LT(r.success_rate(), 0.5);
+          EXPECT_EQ(refused ? refused->count() : 0, r.totals.counts[counter::refused_busy]);
+        }
+      }
+    }
+  }
+}
+
+TEST(observed_times, come_with_a_success_rate_that_is_not_rounded_to_zero) {
+  const result r = run_shipped(
+      "contended", {"lock=memory/try_lock", "retry=none", "hold=200ms", "load.think=5ms",
+                    "warmup=0s", "stop.duration=1s", "stop.samples=0"});
+  EXPECT_THAT(to_json(r).dump(), HasSubstr("only 0.2 % of the attempts"));
+}
+
 TEST(observed_times, include_the_backlog_of_an_overloaded_open_loop) {
   const result r = run_shipped("contended", {"load.loop=open", "load.rate=100/s", "load.think=0s",
                                              "hold=500ms", "stop.samples=0"});
@@ -137,6 +163,15 @@ TEST(observed_times, include_the_backlog_of_an_overloaded_open_loop) {
   EXPECT_EQ(static_cast<std::uint64_t>(failed.count()), r.totals.counts.not_granted());
   EXPECT_GT(failed.max_ns(), r.window_ns);
   EXPECT_EQ(r.totals.failed_service.times.both().max_ns(), r.job.wait.count());
+}
+
+TEST(observed_times, give_no_service_time_to_attempts_that_were_never_sent) {
+  const result r = run_shipped(
+      "contended", {"load.loop=open", "load.rate=50/s", "load.think=0s", "load.instances=1",
+                    "load.clients=2", "hold=50ms", "stop.duration=3s", "stop.samples=0"});
+  const auto times = to_json(r)["quantiles"];
+  EXPECT_GT(times["response"]["not_granted"], 50);
+  EXPECT_EQ(times["service"]["not_granted"], 0);
 }
 
 TEST(observed_times, leave_out_the_hold_of_an_optimistic_lock) {

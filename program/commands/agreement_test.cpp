@@ -139,6 +139,22 @@ void expect_metric(const metrics::command_results& results, const std::string& n
   EXPECT_EQ(family->metric.at(0).gauge.value, expected.metric) << name;
 }
 
+// What a terminal shows without --verbose. Its conclusion may be shortened, but must not look
+// better or worse than the verdict.
+void expect_brief(const std::string& text, const verdicts::verdict& v,
+                  const expected_verdict& expected) {
+  SCOPED_TRACE(text);
+  EXPECT_EQ(has(text, "<bad>"), expected.color == "bad");
+  if (expected.grade == "pass") return;
+  EXPECT_TRUE(has(text, "<" + expected.color + ">"));
+  const bool is_bound = v.findings().front().of == kind::full_speed;
+  EXPECT_TRUE(has(text, "reason") || (is_bound && has(text, "only bounds")));
+  // A gate has one word for everything undecided.
+  const bool has_word =
+      has(text, v.word()) || (expected.grade == "undecided" && has(text, "INCONCLUSIVE"));
+  EXPECT_TRUE(expected.exit_status == 0 || has_word) << v.word();
+}
+
 void expect_agreement(const report::output& result, const expected_verdict& expected) {
   const verdicts::verdict v = verdicts::conclude(result.obligations);
   EXPECT_EQ(v.exit_status(), expected.exit_status);
@@ -152,6 +168,7 @@ void expect_agreement(const report::output& result, const expected_verdict& expe
   metrics::command_results exported({"any", "id", 0});
   exported.set_verdict(v);
   expect_metric(exported, "lockmark_session_grade", expected);
+  expect_brief(report::render(result, "text", {80, marked, true}), v, expected);
   if (expected.grade == "pass") return;
   const std::string text = report::render(result, "text", {200, marked});
   EXPECT_THAT(text, HasSubstr("<" + expected.color + ">"));

@@ -15,8 +15,8 @@ task<void> read_handshake(loop& l, driver& client, description& about) {
 }  // namespace
 
 declared_client ask_client(const lock_kind& lock, const option_values& options,
-                           const resolved_target& where) {
-  const auto client = lock.make({where.url, {new_run_id(), {"k0"}}, options});
+                           const resolved_target& where, const std::string& prefix) {
+  const auto client = lock.make({where.url, {new_run_id(), {"k0"}, prefix}, options});
   const real_clock clock;
   loop l{clock};
   description about;

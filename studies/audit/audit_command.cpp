@@ -104,12 +104,13 @@ task<void> read_server_versions(loop& l, driver& of, description& versions) {
   versions = co_await server_versions(l, of);
 }
 
-void add_provenance(const catalogue& known, const resolved_target& where,
+void add_provenance(const catalogue& known, const resolved_target& where, const std::string& prefix,
                     audit::audit_result& result) {
   description versions;
   if (where.form != any_server_form) {
     const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
-    const auto asker = usual.make({where.url, {new_run_id(), {"k0"}}, lock_options(usual, {})});
+    const auto asker =
+        usual.make({where.url, {new_run_id(), {"k0"}, prefix}, lock_options(usual, {})});
     const real_clock clock;
     loop l{clock};
     run_to_end(l, read_server_versions(l, *asker, versions));
@@ -205,7 +206,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   display.clear();
   result.target = where.redacted;
   result.started_utc = started;
-  if (!g.plan.lists_only) add_provenance(c.known, where, result);
+  if (!g.plan.lists_only) add_provenance(c.known, where, job.prefix, result);
   result.rerun = rerun_command(c, g, target);
   if (result.client_file.empty()) result.client_file = file_in_command(job);
   result.lock = printable(result.lock);

@@ -196,10 +196,11 @@ class fault_selector {
         t.is_local() ? "local:" + t.topology.substr(0, t.topology.find('-')) : t.target;
     const auto [place, is_new] = declared_.try_emplace({subject.name, server});
     if (!is_new) return place->second;
-    const option_values options = lock_options(
-        lock, job_template("contended").resolve(wanted_, {.defaults = subject.settings}));
+    const config::job job =
+        job_template("contended").resolve(wanted_, {.defaults = subject.settings});
+    const option_values options = lock_options(lock, job);
     try {
-      const declared_client client = ask_client(lock, options, resolve_target(server));
+      const declared_client client = ask_client(lock, options, resolve_target(server), job.prefix);
       // An adapter that declares nothing gets every scenario.
       place->second = client.lists_features ? client.has.without(feature::shared) : lock.has;
     } catch (const no_server&) {

@@ -65,7 +65,7 @@ server_spec zookeeper_server(site& where, std::string name) {
   server.name = std::move(name);
   server.port = where.ports.take(server.name);
   server.ready = zookeeper_probe();
-  server.time_limit = std::chrono::seconds{30};
+  server.time_limit = std::chrono::seconds{90};  // up to five JVMs start at the same time
   server.argv = {where.program("java", "default-jre-headless")};
   return server;
 }

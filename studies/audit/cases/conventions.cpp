@@ -247,6 +247,9 @@ task<void> lost_connection_frees(stage& s) {
 
 task<void> outage_is_reported(stage& s) {
   const party a = co_await s.join({.is_victim = true});
+  // A cluster's client connects to a key's node on first use, and that is not a reconnect.
+  co_await a.take(1);
+  co_await a.give_up(1);
   a.set_network(proxy_mode::cut);
   for (int n = 0; n < 2; ++n) co_await expect_timely_failure(a, operation::acquire, 0);
   a.set_network(proxy_mode::pass);

@@ -123,7 +123,12 @@ std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
                   bugs.empty() ? "no bugs" : counted(bugs.size(), "bug"), counted(judged, "case"));
   if (2 * judged < r.cases.size()) text += " (most were skipped)";
   text += accepted == 0 ? "." : fmt::format(", apart from {} that you accepted.", accepted);
-  if (bugs.empty()) return text + reservations_of(r);
+  if (bugs.empty()) {
+    if (v.is() == verdicts::grade::fail) return v.headline();
+    const std::string reservations = reservations_of(r);
+    const bool is_explained = v.is_green() || accepted > 0 || !reservations.empty();
+    return text + (is_explained ? reservations : fmt::format(" Note: {}", v.explanation()));
+  }
   return r.doubt.empty() ? text : fmt::format("{} {}", text, doubt_of(r));
 }
 
