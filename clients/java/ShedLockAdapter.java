@@ -64,9 +64,10 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
 
   private DataSource driverPool(String url) throws Exception {
     MariaDbPoolDataSource mariadb = new MariaDbPoolDataSource();
-    mariadb.setUrl(url + "&minPoolSize=1&maxPoolSize=" + poolSize());
     mariadb.setUser(setup.user);
     mariadb.setPassword(setup.password);
+    // Setting the URL opens the pool, so the login must be complete by then.
+    mariadb.setUrl(url + "&minPoolSize=1&maxPoolSize=" + poolSize());
     return mariadb;
   }
 
