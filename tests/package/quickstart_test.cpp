@@ -22,7 +22,8 @@ class quickstart : public testing::Test {
   quickstart() {
     for (const char* file :
          {"quickstart", "CMakeLists.txt", "deploy/shell.sh", "deploy/package/prerequisites",
-          "deploy/package/dependencies.txt", "deploy/package/dependencies.cmake"}) {
+          "deploy/package/apt-versions", "deploy/package/dependencies.txt",
+          "deploy/package/dependencies.cmake"}) {
       fs::create_directories((clone_ / file).parent_path());
       fs::copy(file, clone_ / file);
     }
@@ -48,6 +49,27 @@ class quickstart : public testing::Test {
     fs::remove(bin_ / "apt-get");
     fs::remove(bin_ / "dpkg-query");
     path_ = bin_;
+  }
+
+  // A system whose CMake is not installed yet. apt offers it in this version, and everything else
+  // in a very new one. Without lists, apt knows nothing until it is updated.
+  void set_ubuntu(const char* cmake_version, bool has_lists = true) const {
+    set_system("ubuntu", "24.04");
+    if (has_lists) std::ofstream(calls_.string() + ".lists") << "Packages\n";
+    stand_in(bin_ / "cmake", "[ $1 != --version ]");
+    stand_in(bin_ / "id", "echo 1000");
+    stand_in(bin_ / "sudo", R"(case "$*" in
+      *tee*) cat >/dev/null ;;
+      *update) echo Packages >"$CALLS.lists" ;;
+      *" install "*) echo "$*" >>"$CALLS" ;;
+    esac)");
+    stand_in(bin_ / "apt-get", R"([ "$1" != indextargets ] || cat "$CALLS.lists" 2>/dev/null)");
+    stand_in(bin_ / "apt-cache", fmt::format("cmake='{}'", cmake_version) + R"sh(
+      [ -e "$CALLS.lists" ] || exit 0
+      for name in "${@:2}"; do
+        [ "$name" = cmake ] && version=$cmake || version=99
+        printf '%s:\n  Installed: (none)\n  Candidate: %s\n' "$name" "$version"
+      done)sh");
   }
 
   static void stand_in(const fs::path& file, const std::string& script) {
@@ -95,11 +117,11 @@ TEST_F(quickstart, builds_where_nothing_is_installed) {
   EXPECT_EQ(e.status, 0) << e.err;
   EXPECT_THAT(e.out, AllOf(HasSubstr("* build lockmark, which takes several minutes"),
                            HasSubstr("3 to 6 minutes\n* save the results in runs/quickstart"),
-                           Not(HasSubstr("install Debian packages")),
+                           Not(HasSubstr("install packages")),
                            HasSubstr(fmt::format("build/release/bin/{}", measures)),
                            HasSubstr(": build/release/bin/lockmark try\n")));
   EXPECT_THAT(builds(), HasSubstr("--build --preset release"));
-  EXPECT_THAT(builds(), HasSubstr("-DLOCKMARK_BUILD_TESTS=OFF -DLOCKMARK_WERROR=OFF"));
+  EXPECT_THAT(builds(), HasSubstr("-DLOCKMARK_BUILD_TESTS=OFF"));
 }
 
 TEST_F(quickstart, ends_by_reporting_that_locks_were_not_measured) {
@@ -156,7 +178,7 @@ TEST_F(quickstart, lists_only_the_missing_software_on_an_unknown_system) {
   const ended e = start({"--yes"});
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err,
-              AllOf(HasSubstr("only on Debian 12 and 13"), HasSubstr("Redis: redis-server"),
+              AllOf(HasSubstr("only with apt"), HasSubstr("Redis: redis-server"),
                     HasSubstr("Ninja: ninja"), HasSubstr("Protocol Buffers compiler (protoc)"),
                     Not(HasSubstr("yaml-cpp")), Not(HasSubstr("command not found"))));
   EXPECT_EQ(builds(), "");
@@ -171,13 +193,41 @@ TEST_F(quickstart, lists_every_library_if_cmake_is_too_old_to_check_them) {
                            Not(HasSubstr("GoogleTest"))));
 }
 
+TEST_F(quickstart, offers_to_install_on_any_system_with_sufficient_apt_packages) {
+  for (const bool has_lists : {false, true}) {
+    fs::remove(calls_);
+    set_ubuntu("3.28.3-1build7", has_lists);
+    const ended declined = start({}, "cmake");
+    EXPECT_THAT(declined.out, AllOf(HasSubstr("Only Debian 12 and 13 are tested"),
+                                    HasSubstr("Install the packages?")));
+    EXPECT_EQ(builds(), "");
+    EXPECT_EQ(fs::exists(calls_.string() + ".lists"), has_lists);
+    const ended accepted = start({"--yes"}, "cmake");
+    EXPECT_EQ(accepted.status, 0) << accepted.err;
+    EXPECT_THAT(builds(), HasSubstr("--no-remove --no-install-recommends cmake\n"));
+  }
+}
+
+TEST_F(quickstart, installs_nothing_if_an_apt_package_is_too_old_or_unavailable) {
+  for (const bool has_lists : {false, true}) {
+    set_ubuntu("7:3.22.1-1", has_lists);
+    const ended e = start({"--yes"}, "cmake");
+    EXPECT_EQ(e.status, 2);
+    EXPECT_THAT(e.err, HasSubstr("cmake has version 3.22.1-1, but 3.25 or later is needed"));
+  }
+  set_ubuntu("(none)");
+  EXPECT_THAT(start({"--yes"}, "cmake").err, HasSubstr("cmake is not in the package lists"));
+  EXPECT_EQ(builds(), "");
+}
+
 TEST_F(quickstart, asks_only_for_servers_on_an_unknown_system_with_lockmark_installed) {
   fs::remove(dir_ / "os-release");
   hide_system_programs();
   stand_in(bin_ / "lockmark", lockmark_of(version()));
   const ended e = start();
   EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(e.err, AllOf(HasSubstr("Redis: redis-server"), Not(HasSubstr("Ninja"))));
+  EXPECT_THAT(e.err, AllOf(HasSubstr("Redis: redis-server"), HasSubstr("etcd: etcd"),
+                           Not(HasSubstr("Ninja"))));
 }
 
 TEST_F(quickstart, continues_on_an_unknown_system_that_has_everything) {
