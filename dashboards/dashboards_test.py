@@ -18,6 +18,9 @@ from testing.agreement import NUMBER, TIME, check
 from testing.monitoring import CONFIGURATION, Monitoring, wait_for
 from testing.viewer import ROOT, View, load
 
+sys.path.append(str(ROOT / "tests/support"))
+import host_noise
+
 LOCKMARK = str(Path(sys.argv[1]).resolve())
 NAMES = ("live", "comparison", "safety", "capacity", "gate")
 JOB = """\
@@ -89,7 +92,8 @@ class Case(unittest.TestCase):
             [LOCKMARK, *command.split(), "--out", out, *self.export], cwd=self.path, text=True,
             env=dict(os.environ, XDG_RUNTIME_DIR=str(self.path)), stdin=subprocess.DEVNULL,
             capture_output=True, timeout=900, check=False)
-        self.assertIn(done.returncode, (0, 1, 3), done.stderr)
+        if done.returncode != 1:  # Some tests display a failure.
+            host_noise.assert_passed_or_noisy(done, self.path / out)
         (session,) = wait_for(lambda: set(self.prometheus.finished_sessions()) - set(before),
                               f"the end of {command}: {done.stderr}")
         # The current run is pushed after the results.

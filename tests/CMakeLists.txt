@@ -3,6 +3,8 @@ lockmark_test_library(lm_test_support
   SOURCES support/test_agents.cpp support/test_program.cpp support/test_servers.cpp
   USES lm_local_testing lm_config)
 starts_lockmark(lm_test_support)
+target_compile_definitions(lm_test_support
+  PRIVATE HOST_NOISE_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/support/host_noise.py")
 
 # end_to_end_test(NAME SOURCES... [USES libs...] LABELS labels... [LONG])
 function(end_to_end_test name)
@@ -10,6 +12,29 @@ function(end_to_end_test name)
   starts_lockmark(${name})
   target_compile_definitions(${name} PRIVATE LOCKMARK_SOURCE="${PROJECT_SOURCE_DIR}")
 endfunction()
+
+add_executable(python_test support/python_test.cpp)
+target_link_libraries(python_test PRIVATE lm_test_support)
+compile_as_test(python_test)
+
+# script_test(NAME SCRIPT [arguments...] LABELS labels... [LONG]): runs a Python script.
+function(script_test name script)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "LONG" "" "LABELS")
+  cmake_path(ABSOLUTE_PATH script NORMALIZE)
+  add_custom_target(${name})
+  add_dependencies(${name} python_test lockmark)
+  register_test(${name} SOURCES ${script} CMakeLists.txt LABELS ${arg_LABELS} LONG ${arg_LONG}
+    COMMAND python_test --gtest_output=xml:${PROJECT_BINARY_DIR}/results/${name}.xml
+      ${script} ${arg_UNPARSED_ARGUMENTS})
+endfunction()
+
+# python_test(NAME SCRIPT [classes...] LABELS labels... [LONG]): the same for a unittest script
+# whose first argument is the path of lockmark.
+function(python_test name script)
+  script_test(${name} ${script} $<TARGET_FILE:lockmark> ${ARGN})
+endfunction()
+
+python_test(host_noise_test support/host_noise_test.py LABELS server)
 
 file(GLOB areas CONFIGURE_DEPENDS */CMakeLists.txt)
 foreach(area IN LISTS areas)

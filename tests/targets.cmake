@@ -1,4 +1,9 @@
 # Functions that declare tests and benchmarks. They do nothing if LOCKMARK_BUILD_TESTS is off.
+
+# One file for each test and fuzzer lists the folders of its sources, for `./check --share`.
+set(lm_folders ${PROJECT_BINARY_DIR}/folders)
+file(REMOVE_RECURSE ${lm_folders})
+
 if(NOT LOCKMARK_BUILD_TESTS)
   foreach(name IN ITEMS lockmark_test lockmark_test_library starts_lockmark lockmark_benchmark)
     function(${name})
@@ -13,22 +18,49 @@ enable_testing()
 add_custom_target(benchmarks)
 
 # The labels that ./check selects by; CONTRIBUTING.md describes them.
-set(lm_tier_labels
-  "unit|smoke|server|threaded|extended|simulation|interop|schema|contention|launchers|versions")
+string(JOIN "|" lm_tier_labels unit smoke server threaded extended exhaustive simulation interop
+  schema contention launchers versions)
 
 function(compile_as_test name)
   target_compile_options(${name} PRIVATE -O0)
   share_headers(${name} test -O0 GTest::gmock)
 endfunction()
 
-# lockmark_test(NAME SOURCES files... LABELS labels... [USES libraries...] [DEFINES macros...]
-#               [RUNS programs...] [RESOURCE_LOCK name] [LONG])
-# Declares a test program. RUNS names programs that must be built first. LONG schedules it early.
-function(lockmark_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "LONG" "RESOURCE_LOCK" "SOURCES;USES;LABELS;DEFINES;RUNS")
+# register_test(NAME COMMAND words... SOURCES files... LABELS labels... [RESOURCE_LOCK name]
+#               LONG boolean)
+function(register_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LONG;RESOURCE_LOCK" "COMMAND;SOURCES;LABELS")
   if(NOT ";${arg_LABELS};" MATCHES ";(${lm_tier_labels});")
     message(FATAL_ERROR "./check would never run ${name}. Add a label: ${lm_tier_labels}")
   endif()
+  add_test(NAME ${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  # A label such as /drivers/redis/ lets `./check --area` select tests by folder.
+  foreach(source IN LISTS arg_SOURCES)
+    cmake_path(ABSOLUTE_PATH source NORMALIZE)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    cmake_path(GET source PARENT_PATH folder)
+    list(APPEND arg_LABELS /${folder}/)
+    file(APPEND ${lm_folders}/${name} " ${folder}")
+  endforeach()
+  # The timeout only ends hangs: it is several times the longest test on a busy machine.
+  set_tests_properties(${name} PROPERTIES
+    LABELS "${arg_LABELS}" RESOURCE_LOCK "${arg_RESOURCE_LOCK}" TIMEOUT 900)
+  if(";${arg_LABELS};" MATCHES ";(interop|extended|simulation);")
+    # The longest of these take over ten minutes beside other tests.
+    set_tests_properties(${name} PROPERTIES TIMEOUT 2400)
+  endif()
+  if(arg_LONG)
+    set_tests_properties(${name} PROPERTIES COST 1000)
+  endif()
+endfunction()
+
+# lockmark_test(NAME SOURCES files... LABELS labels... [USES libraries...] [DEFINES macros...]
+#               [RUNS programs...] [RESOURCE_LOCK name] [LONG] [SHARDS count])
+# Declares a test program. RUNS names programs that must be built first. LONG schedules it early.
+# SHARDS divides its cases among several tests, such as NAME_1_test, each with its own time limit.
+function(lockmark_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg
+    "LONG" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE lm_flags ${arg_USES} GTest::gmock_main)
   target_compile_definitions(${name} PRIVATE ${arg_DEFINES})
@@ -40,24 +72,22 @@ function(lockmark_test name)
   else()
     compile_as_test(${name})
   endif()
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  # A label such as /drivers/redis/ lets `./check --area` select tests by folder.
-  foreach(source IN LISTS arg_SOURCES)
-    cmake_path(ABSOLUTE_PATH source NORMALIZE)
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    cmake_path(GET source PARENT_PATH folder)
-    list(APPEND arg_LABELS /${folder}/)
+  set(properties
+    SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK} LONG ${arg_LONG})
+  if(NOT arg_SHARDS)
+    register_test(${name} COMMAND ${name} ${properties})
+    return()
+  endif()
+  foreach(number RANGE 1 ${arg_SHARDS})
+    string(REGEX REPLACE "_test$" "_${number}_test" shard ${name})
+    add_custom_target(${shard})
+    add_dependencies(${shard} ${name})
+    register_test(${shard} ${properties}
+      COMMAND ${name} --gtest_output=xml:${PROJECT_BINARY_DIR}/results/${shard}.xml)
+    math(EXPR index "${number} - 1")
+    set_tests_properties(${shard} PROPERTIES
+      ENVIRONMENT "GTEST_TOTAL_SHARDS=${arg_SHARDS};GTEST_SHARD_INDEX=${index}")
   endforeach()
-  # The timeout only ends hangs: it is several times the longest test on a busy machine.
-  set_tests_properties(${name} PROPERTIES
-    LABELS "${arg_LABELS}" RESOURCE_LOCK "${arg_RESOURCE_LOCK}" TIMEOUT 900)
-  if("interop" IN_LIST arg_LABELS)
-    # These compile projects and start JVMs, and slow each other down.
-    set_tests_properties(${name} PROPERTIES TIMEOUT 2400)
-  endif()
-  if(arg_LONG)
-    set_tests_properties(${name} PROPERTIES COST 1000)
-  endif()
 endfunction()
 
 # lockmark_test_library(NAME SOURCES files... [USES libraries...])

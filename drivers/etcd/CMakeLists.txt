@@ -17,12 +17,12 @@ target_include_directories(lm_etcd_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_etcd_wire PUBLIC ${PROTOBUF} Threads::Threads)
 
 # Without sockets: bytes in, values out.
-lockmark_library(lm_etcd_protocol OPTIMIZE O2
+lockmark_library(lm_etcd_protocol OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES connection/grpc_frames.cpp connection/grpc_session.cpp connection/messages.cpp
     connection/status.cpp
   USES fmt::fmt lm_etcd_wire ${NGHTTP2})
 target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
-lockmark_library(lm_etcd OPTIMIZE O2
+lockmark_library(lm_etcd OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES connection/servers.cpp connection/channel.cpp connection/channel_calls.cpp
     connection/leases.cpp connection/watches.cpp inspection/metrics_page.cpp
     inspection/preflight.cpp locks/lock_session.cpp locks/driver.cpp locks/mutex.cpp

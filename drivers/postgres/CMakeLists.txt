@@ -14,7 +14,7 @@ set_source_files_properties(connection/wire_bytes.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 lockmark_test(postgres_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp
-    locks/options_test.cpp ../sql/options_test.cpp
+    locks/options_test.cpp ../sql/login_time_test.cpp ../sql/options_test.cpp
   USES lm_postgres LABELS unit)
 target_link_libraries(lm_postgres PUBLIC lm_cluster_watch)
 set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)

@@ -1,4 +1,4 @@
-lockmark_library(lm_config OPTIMIZE O1
+lockmark_library(lm_config OPTIMIZE O1 ALSO_IN_DEBUG
   SOURCES
     access.cpp call.cpp distribution.cpp job.cpp key_choice.cpp option.cpp
     parsed.cpp quantity.cpp redaction.cpp retry_policy.cpp settings.cpp target.cpp

@@ -1,5 +1,5 @@
 find_library(LOCKMARK_CSV csv REQUIRED)
-lockmark_library(lm_trace OPTIMIZE O2
+lockmark_library(lm_trace OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES choose_events.cpp choose_hold.cpp choose_key.cpp choose_marks.cpp choose_time.cpp
     coarse_times.cpp column_search.cpp columns.cpp csv_layout.cpp csv_records.cpp csv_splitter.cpp
     description.cpp digit_groups.cpp display.cpp input.cpp json_flattener.cpp json_records.cpp

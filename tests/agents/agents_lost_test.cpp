@@ -16,7 +16,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
@@ -119,7 +118,7 @@ TEST_F(lost_agents, locks_of_a_killed_participant_expire_and_are_not_stuck) {
   ASSERT_TRUE(c.says("measuring")) << c.err();
   kill(participants_of(two).at(0), SIGKILL);
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;  // part of the load was not delivered
   const auto progress = result()["verdict"]["progress"];
   EXPECT_GT(progress["probed_keys"], 0) << progress;
   EXPECT_EQ(progress["state"], "ok") << progress;
@@ -241,7 +240,7 @@ TEST_F(lost_agents, what_was_measured_while_a_link_was_cut_is_delivered_once) {
   poll(nullptr, 0, 1'000);
   way.set(faults::link_mode::pass);
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto r = result();
   EXPECT_EQ(host("two")["lost"], false);
   EXPECT_EQ(r["cost_per_acquire"]["grants"], r["cost_per_acquire"]["server"]["cmd.del"]);

@@ -28,7 +28,7 @@ TEST_F(agents, every_grant_that_the_server_counted_is_in_the_result) {
       3, {"--lock", "redis/lua", "--set", "load.instances=6", "--set", "participants=6"});
   const program one = agent(c, "one"), two = agent(c, "two"), three = agent(c, "three");
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto r = result();
   EXPECT_EQ(r["verdict"]["held"], true);
   EXPECT_EQ(r["harness"]["participants"], 6);
@@ -52,7 +52,7 @@ TEST_F(agents, check_their_private_keys_themselves) {
                               "connections=shared"});
   const program one = agent(c, "one"), two = agent(c, "two");
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto r = result();
   EXPECT_GT(r["counts"]["granted"].get<int>(), 50);
   EXPECT_EQ(r["cost_per_acquire"]["grants"], r["cost_per_acquire"]["server"]["cmd.del"]);
@@ -100,7 +100,7 @@ TEST_F(agents, a_table_has_one_set_of_them_for_all_its_runs) {
             dir_.path());
   program one = agent(c, "one"), two = agent(c, "two");
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out, HasSubstr("redis/lua"));
   EXPECT_EQ(one.wait(10s).status, 0);
   EXPECT_EQ(two.wait(10s).status, 0);
@@ -219,7 +219,7 @@ TEST_F(agents, who_speaks_without_tls_is_hung_up_on) {
                 dir_.path());
   EXPECT_THAT(said, HasSubstr("closed"));
   const program one = agent(c, "one");
-  EXPECT_THAT(c.wait(run_limit).status, AnyOf(0, 3)) << c.err();
+  EXPECT_TRUE(passed_or_noisy(c.wait(run_limit)));
 }
 
 TEST_F(agents, one_name_joins_once) {
@@ -232,7 +232,7 @@ TEST_F(agents, one_name_joins_once) {
   EXPECT_THAT(refused.err,
               HasSubstr("an agent named one has already joined; choose another name with --name"));
   program two = agent(c, "two");
-  EXPECT_THAT(c.wait(run_limit).status, AnyOf(0, 3)) << c.err();
+  EXPECT_TRUE(passed_or_noisy(c.wait(run_limit)));
 }
 
 TEST_F(agents, an_agent_says_what_it_lacks) {

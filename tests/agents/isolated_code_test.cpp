@@ -31,9 +31,11 @@ class isolated_code : public isolated_fixture {
     wrapper_ = {"/usr/bin/env", "PYTHONPATH=" + (dir_ / "site").string()};
   }
 
+  // The coordinator's module locks nothing, so the probe would end the run before any agent starts.
+  const std::string without_probe_ = " --set probe=false";
   const std::string job_ =
       std::string("contended --on local:redis --client my_lock.py --clients 4 --hold 20ms") +
-      briefly;
+      briefly + without_probe_;
   std::string old_wire_;
 };
 
@@ -64,9 +66,12 @@ TEST_F(isolated_code, a_local_library_is_sent_and_has_the_same_fingerprint) {
   std::filesystem::create_directory(dir_ / "lib");
   write("package.json", R"({"dependencies": {"shop": "file:lib"}})");
   write("lib/package.json", R"({"name": "shop"})");
-  write("lib/index.js", "module.exports = {acquire: () => true, release: () => true};");
+  write("lib/index.js",
+        "const call = () => new Promise(done => setTimeout(done, 2, true));"
+        "module.exports = {acquire: call, release: call};");
   write("lock.js", "require('lockmark').run(require('shop'));");
-  const auto r = run_job(1, std::string("one_client --on local:redis --client lock.js") + briefly);
+  const auto r = run_job(
+      1, std::string("one_client --on local:redis --client lock.js") + briefly + without_probe_);
   EXPECT_THAT(r["client"]["parts"].dump(), HasSubstr("lib/index.js"));
 }
 
@@ -88,12 +93,13 @@ TEST_F(isolated_code, an_old_program_at_the_same_path_is_refused) {
       "#!/bin/sh\nexec " LOCKMARK_SOURCE "/clients/launch " + (dir_ / "my_lock.py").string() + "\n";
   write("adapter", start + "# edited\n");
   std::filesystem::permissions(path, std::filesystem::perms::owner_all);
-  EXPECT_THAT(
-      error_of(1, "contended --on local:redis --lock exec/lock --set options.command=" + path,
-               fmt::format("mkdir -p {0}; cd {0}; echo '{1}' >adapter; chmod +x adapter",
-                           dir_.path().string(), start),
-               3),
-      AllOf(HasSubstr("on host-1: "), HasSubstr("adapter has different contents")));
+  EXPECT_THAT(error_of(1,
+                       "contended --on local:redis --lock exec/lock --set options.command=" + path +
+                           without_probe_,
+                       fmt::format("mkdir -p {0}; cd {0}; echo '{1}' >adapter; chmod +x adapter",
+                                   dir_.path().string(), start),
+                       3),
+              AllOf(HasSubstr("on host-1: "), HasSubstr("adapter has different contents")));
 }
 
 }  // namespace

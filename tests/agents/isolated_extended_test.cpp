@@ -15,7 +15,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -154,7 +153,8 @@ TEST_F(isolated, killing_the_only_participant_of_an_agent_does_not_end_the_run) 
 class isolated_topology : public isolated, public testing::WithParamInterface<const char*> {};
 
 TEST_P(isolated_topology, is_reached_through_the_coordinator) {
-  const auto r = run_briefly(2, fmt::format("many_keys --on local:{} --clients 8", GetParam()));
+  const auto r =
+      run_briefly(2, fmt::format("many_keys --on local:{} --clients 8 --rate 50/s", GetParam()));
   EXPECT_EQ(r["counts"]["unavailable"], 0);
   EXPECT_EQ(r["hosts"][1]["relayed"], true);
   EXPECT_THAT(last_.out, HasSubstr("relayed"));
@@ -258,7 +258,7 @@ TEST_F(isolated, a_table_sends_its_adapter_once) {
                 "--set floor=0s --set warmup=0s --set stop.samples=0 --set stop.duration=1s "
                 "--set stop.at_most=1s")
               .wait(run_limit);
-  EXPECT_THAT(last_.status, AnyOf(0, 3)) << last_.err;
+  EXPECT_TRUE(passed_or_noisy(last_));
   std::set<std::string> folders;
   const auto logs = files_with(dir_ / "runs", "lockmark-agent-");
   for (const std::string& log : logs) {

@@ -32,12 +32,12 @@ class isolated_fixture : public testing::Test {
     return {words, dir_.path()};
   }
 
-  // Runs a job and returns its run.json. A busy machine may make a run INVALID, so status 3 is
-  // accepted in place of 0.
+  // Runs a job and returns its run.json.
   nlohmann::json run_job(int agents, const std::string& arguments, int status = 0,
                          const std::string& setup = "") {
     last_ = start(agents, "run " + arguments + " --set floor=0s", setup).wait(run_limit);
-    EXPECT_EQ(last_.status == 3 ? 0 : last_.status, status) << last_.out << last_.err;
+    EXPECT_EQ(passed_or_noisy(last_) ? 0 : last_.status, status)
+        << last_.other_cause << last_.out << last_.err;
     nlohmann::json result = read_json(only_folder(dir_ / "runs") / "run.json");
     EXPECT_EQ(result["run"]["status"], "complete") << last_.err;
     return result;

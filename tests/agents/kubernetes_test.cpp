@@ -20,7 +20,6 @@ namespace {
 
 using namespace std::chrono_literals;
 namespace fs = std::filesystem;
-using testing::AnyOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
@@ -140,7 +139,7 @@ TEST_F(kubernetes, runs_commands_that_work) {
     pods.push_back(start(agents, values));
   }
   const ended e = start(coordinator, values)->wait(120s);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
+  EXPECT_TRUE(passed_or_noisy(e));
   for (const auto& pod : pods) EXPECT_EQ(pod->wait(20s).status, 0) << pod->err();
   const auto r = read_json(only_folder(dir_ / "runs") / "run.json");
   EXPECT_EQ(r["verdict"]["held"], true) << e.out;

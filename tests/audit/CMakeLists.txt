@@ -1,11 +1,31 @@
-end_to_end_test(audit_cli_test SOURCES cli_audit_test.cpp DEFINES AUDIT_TIER=1 LABELS server LONG)
-# It starts many clients at once, which can starve the agents and servers of other tests.
-set_tests_properties(audit_cli_test PROPERTIES RUN_SERIAL TRUE)
-end_to_end_test(audit_backends_test SOURCES cli_audit_test.cpp
-  DEFINES AUDIT_TIER=2 LABELS extended LONG)
-end_to_end_test(audit_examples_test SOURCES cli_audit_test.cpp
-  DEFINES AUDIT_TIER=3 LABELS interop LONG)
-end_to_end_test(audit_corpus_test SOURCES cli_audit_test.cpp
-  DEFINES AUDIT_TIER=4 LABELS extended LONG)
+set(corpus corpus/run --lockmark $<TARGET_FILE:lockmark> --jobs 3)
+set(clients ${PROJECT_SOURCE_DIR}/clients)
+
+python_test(audit_cli_test audit_test.py BrokenClients CorrectClients Calibration Outputs
+  LABELS server LONG)
+python_test(any_server_audit_test any_server_test.py Audits LABELS server LONG)
+script_test(audit_corpus_sample_test ${corpus} --quick LABELS server LONG)
+python_test(any_server_run_test any_server_test.py Runs LABELS server)
+python_test(client_option_test audit_test.py ClientOption LABELS server)
+script_test(adapter_helpers_test ${clients}/sdk/test_helpers.py LABELS server)
+script_test(adapter_paths_test ${clients}/test_paths.py Scripts LABELS server)
+script_test(known_bugs_test ../../results/audit/known-bugs/test_audits.py LABELS server)
+
+python_test(any_server_slow_test any_server_test.py SlowAudits LABELS extended LONG)
+python_test(audit_backends_test audit_test.py Backends LABELS extended LONG)
+python_test(audit_searches_test audit_test.py Searches LABELS extended LONG)
+script_test(audit_corpus_test ${corpus} LABELS exhaustive LONG)
+set_tests_properties(audit_corpus_test PROPERTIES TIMEOUT 5400)
+
+python_test(consul_test any_server_test.py OnConsul LABELS interop LONG)
+python_test(audit_examples_test audit_test.py Examples LABELS interop LONG)
+script_test(adapter_languages_test ${clients}/sdk/test_helpers.py java go node LABELS interop)
+script_test(adapter_language_paths_test ${clients}/test_paths.py OtherLanguages LABELS interop)
+
 end_to_end_test(audit_error_reply_test SOURCES error_reply_test.cpp
   USES lm_audit_cases lm_framing lm_zookeeper LABELS server)
+
+# They start many clients at once, which can starve the agents and servers of other tests.
+set_tests_properties(audit_cli_test any_server_audit_test audit_corpus_sample_test
+  audit_backends_test audit_searches_test audit_corpus_test audit_examples_test
+  PROPERTIES RUN_SERIAL TRUE)

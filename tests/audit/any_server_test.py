@@ -2,7 +2,6 @@
 
 import json
 import os
-import platform
 import shlex
 import shutil
 import socket
@@ -11,6 +10,9 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -84,7 +86,7 @@ class Runs(OnRedis):
 
     def test_only_the_client_talks_to_the_server(self):
         status, result = self.run_job("--set", "options.variant=no_features")
-        self.assertIn(status, (0, 3))
+        self.assertIsNone(host_noise.failure(status, self.folder))
         self.assertEqual((result["run"]["topology"], result["run"]["features"]), ("tcp", "none"))
         lines = self.redis("INFO", "commandstats").split()
         commands = {line.split(":")[0][8:] for line in lines if line.startswith("cmdstat_")}
@@ -181,7 +183,6 @@ class SlowAudits(OnRedis):
         self.assertIn("status 7", done.stderr)
 
 
-@unittest.skipUnless(platform.machine() == "x86_64", "conda-forge has Consul only for x86-64")
 class OnConsul(WithServer):
     def setUp(self):
         super().setUp()
@@ -203,7 +204,7 @@ class OnConsul(WithServer):
     def test_the_table_tells_the_correct_lock_from_the_broken_one(self):
         table = ["table", *self.lock, "--repeat", "1", "--format", "json"]
         correct = self.lockmark(*table, "--out", "correct")
-        self.assertIn(correct.returncode, (0, 3), correct.stderr)
+        host_noise.assert_passed_or_noisy(correct, self.folder)
         broken = self.lockmark(*table, "--out", "broken", "--set", "options.session=shared")
         self.assertEqual(broken.returncode, 1, broken.stderr)
 

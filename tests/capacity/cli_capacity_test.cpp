@@ -13,7 +13,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::Eq;
 using testing::Ge;
 using testing::HasSubstr;
@@ -78,14 +77,13 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
   EXPECT_THAT(few.err, HasSubstr("too few samples"));
 }
 
-// 2 ms of hold alone allow less than 500 a second. The p90 needs few attempts, and breaks at once
-// when the lock is saturated. The limit is far above the stalls of a busy machine, among which a
-// search finds no edge.
+// A hold of 20 ms allows less than 50 grants per second, and keeps that limit steady on a busy
+// machine. The p90 needs few attempts, and its objective is far above such a machine's stalls.
 ended study_of_redis(const scratch& dir, const fs::path& out) {
   return run(dir.path(), {"capacity",       "hot_lock",     "--on",   "local:redis", "--slo",
                           "p90<900ms",      "--probe",      "4s",     "--cell",      "4s",
-                          "--clients",      "1,8",          "--want", "1000/s",      "--lock",
-                          "redis/redisson", "--budget",     "40s",    "--set",       "hold=2ms",
+                          "--clients",      "1,8",          "--want", "100/s",       "--lock",
+                          "redis/redisson", "--budget",     "90s",    "--set",       "hold=20ms",
                           "--set",          "warmup=200ms", "--set",  "floor=0s",    "--out",
                           out.string()},
              550s);
@@ -103,11 +101,12 @@ TEST(capacity, finds_what_a_lock_on_redis_bears) {
     const bool stalled = e.status == 2 && e.err.find("did not reply in time") != e.err.npos;
     if (!stalled) break;
   }
-  ASSERT_THAT(e.status, AnyOf(Eq(0), Eq(3))) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const auto found = read_json(out / "capacity.json");
+  ASSERT_TRUE(found.at("highest_rate_per_s").is_object()) << e.out << e.err;
   const double rate = found.at("highest_rate_per_s").at("value");
   EXPECT_GT(rate, 0) << e.out;
-  EXPECT_THAT(rate, Lt(500));
+  EXPECT_THAT(rate, Lt(50));
   EXPECT_EQ(found.at("sweep").size(), 2U);
   EXPECT_THAT(found.at("plan").size(), Ge(7U));
   EXPECT_THAT(e.out, HasSubstr("## Plan"));
@@ -210,7 +209,7 @@ TEST(capacity, reports_the_headroom_of_a_trace) {
           {"capacity", "--trace", dir / "trace.csv", "--on", "memory:", "--slo", "p90<200ms",
            "--cell", "4s", "--budget", "40s", "--format", "json", "--out", dir / "out"},
           300s);
-  ASSERT_THAT(e.status, AnyOf(Eq(0), Eq(3))) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const auto trace = nlohmann::json::parse(e.out).at("trace");
   EXPECT_NEAR(trace.at("rate_per_s").get<double>(), 20, 0.1);
   EXPECT_THAT(trace.at("headroom").at("value").get<double>(), testing::AllOf(Ge(4), Lt(10.5)));

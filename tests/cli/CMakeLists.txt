@@ -1,4 +1,4 @@
-end_to_end_test(cli_test SOURCES cli_test.cpp LABELS server LONG)
+end_to_end_test(cli_test SOURCES cli_test.cpp LABELS server LONG SHARDS 2)
 end_to_end_test(cli_usage_test
   SOURCES cli_failover_test.cpp cli_secrets_test.cpp cli_usage_test.cpp LABELS server LONG)
 end_to_end_test(cli_hostile_test SOURCES cli_hostile_test.cpp USES lm_redis LABELS server)

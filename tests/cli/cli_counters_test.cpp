@@ -84,8 +84,8 @@ class counters_on : public testing::TestWithParam<std::string> {
       words.insert(words.end(), {"--set", set});
     }
     const ended e = run(dir_.path(), words, at_most + 30s);
-    EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << lock << ": " << e.err;
-    if (e.status != 0 && e.status != 3) return {};
+    EXPECT_TRUE(passed_or_noisy(e)) << lock;
+    if (!passed_or_noisy(e)) return {};
     const json costs = read_json(only_folder(dir_ / lock) / "run.json").at("cost_per_acquire");
     const json& counted = costs.at("server_commands_per_grant");
     return {costs.at("client_commands_per_grant").get<double>(),

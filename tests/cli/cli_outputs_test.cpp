@@ -14,7 +14,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::EndsWith;
 using testing::HasSubstr;
 using testing::Not;
@@ -59,7 +58,7 @@ TEST_F(outputs, junit_of_a_run) {
 
   const ended good =
       run({"run", "contended", "--on", "memory:", "--out", out(), "--junit", junit}, {"hold=1ms"});
-  EXPECT_THAT(good.status, AnyOf(0, 3)) << good.err;
+  EXPECT_TRUE(passed_or_noisy(good));
   EXPECT_EQ(xml(junit, "concat(/testsuites/@tests, /testsuites/@failures, /testsuites/@errors)"),
             good.status == 0 ? "100" : "101");
   EXPECT_THAT(xml(junit, "/testsuites/testsuite/@name"),
@@ -99,12 +98,13 @@ TEST_F(outputs, junit_of_a_table) {
 // Buffered, the table would come last, or be torn where the buffer was full.
 TEST_F(outputs, of_stdout_and_stderr_keep_their_order_in_one_file) {
   const std::string both = file("both");
-  output_of({"bash", "-c",
-             fmt::format("'{}' table --on memory: --locks memory/lock --scenarios one_client "
-                         "--repeats 1 --set stop.duration=100ms --set stop.samples=0 "
-                         "--set warmup=0s --set floor=0s --out '{}' >'{}' 2>&1 || [ $? -eq 3 ]",
-                         lockmark({}).front(), out(), both)},
-            dir_.path());
+  program shell({"/bin/bash", "-c",
+                 fmt::format("'{}' table --on memory: --locks memory/lock --scenarios one_client "
+                             "--repeats 1 --set stop.duration=100ms --set stop.samples=0 "
+                             "--set warmup=0s --set floor=0s --out '{}' >'{}' 2>&1",
+                             lockmark({}).front(), out(), both)},
+                dir_.path());
+  EXPECT_TRUE(passed_or_noisy(shell.wait(run_limit)));
   EXPECT_THAT(read_text(both), EndsWith(fmt::format("\ntable and run folders: {}\n", out())));
 }
 
@@ -129,7 +129,7 @@ TEST_F(outputs, reports_of_run_folders) {
   for (const char* lock : {"memory/lock", "memory/try_lock"}) {
     const ended e = run({"run", "contended", "--on", "memory:", "--out", out()},
                         {"hold=1ms", fmt::format("lock={}", lock)});
-    ASSERT_THAT(e.status, AnyOf(0, 3)) << e.err;
+    ASSERT_TRUE(passed_or_noisy(e));
   }
   std::vector<std::string> folders;
   for (const auto& f : fs::directory_iterator(out())) folders.push_back(f.path().string());
@@ -154,7 +154,7 @@ TEST_F(outputs, reports_of_run_folders) {
 TEST_F(outputs, history_of_a_run) {
   const ended e = run({"run", "contended", "--on", "memory:", "--out", out(), "--history"},
                       {"hold=1ms", "load.threads=2"});
-  ASSERT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const fs::path folder = only_folder(out());
   const std::string history = read_text(folder / "history.edn");
   EXPECT_FALSE(fs::exists(folder / "history.edn.part"));
@@ -165,7 +165,7 @@ TEST_F(outputs, history_of_a_run) {
 
   const ended without =
       run({"run", "contended", "--on", "memory:", "--out", file("others")}, {"hold=1ms"});
-  ASSERT_THAT(without.status, AnyOf(0, 3)) << without.err;
+  ASSERT_TRUE(passed_or_noisy(without));
   EXPECT_FALSE(fs::exists(only_folder(file("others")) / "history.edn"));
 }
 

@@ -15,7 +15,6 @@ namespace lockmark::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using testing::AnyOf;
 using testing::IsEmpty;
 
 bool is_number(const std::string& text) {
@@ -49,7 +48,7 @@ TEST(secrets, show_in_no_command_line) {
             dir.path());
   ASSERT_TRUE(p.says("measuring")) << p.err();
   EXPECT_THAT(processes_showing(right.password, "cli_test"), IsEmpty());
-  EXPECT_THAT(p.wait(std::chrono::seconds{30}).status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(p.wait(std::chrono::seconds{30})));
 }
 
 // The URL names the file with the password, and all output contains only that name.
@@ -64,7 +63,7 @@ TEST(secrets, are_read_from_a_file) {
   const ended e =
       run(dir.path(), {"run", "contended", "--on", url, "--out", (dir / "runs").string(), "--set",
                        "stop.duration=300ms", "--set", "stop.samples=0", "--set", "floor=0s"});
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(files_with(dir / "runs", right.password), IsEmpty());
 }
 

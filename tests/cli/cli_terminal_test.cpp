@@ -227,7 +227,7 @@ TEST_F(progress, into_a_pipe_is_a_line_a_second) {
       run(dir_.path(), {"run", "contended", "--on", "memory:", "--out", (dir_ / "runs").string(),
                         "--set", "hold=1ms", "--set", "floor=0s", "--set", "warmup=2500ms", "--set",
                         "stop.samples=0", "--set", "stop.duration=3s"});
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_TRUE(std::all_of(e.err.begin(), e.err.end(), [](char c) { return c == '\n' || c >= ' '; }))
       << e.err;
   const auto lines = progress_lines(e.err);

@@ -41,6 +41,17 @@ std::vector<std::string> brief(std::vector<std::string> arguments) {
                         "stop.at_most=2s", "warmup=50ms", "floor=0s"});
 }
 
+// A shipped job, shortened in such a way that even a slow server grants some attempts.
+std::vector<std::string> brief_shipped(const std::string& job, const std::string& target,
+                                       const std::string& out) {
+  auto words = with_settings(brief({"run", job, "--on", target, "--out", out}), {"warmup=0s"});
+  const std::string name = fs::path(job).stem();
+  if (name == "transfer") words = with_settings(words, {"key_order=sorted"});
+  if (name == "many_keys") words = with_settings(words, {"keys=uniform(20000)"});
+  const bool keeps_its_waits = name == "long_hold_renewed" || name == "standby" || name == "mixed";
+  return keeps_its_waits ? words : with_settings(words, {"wait=20s", "command_timeout=10s"});
+}
+
 class runs : public testing::Test {
  protected:
   std::string out() const { return (dir_ / "runs").string(); }
@@ -91,7 +102,7 @@ std::int64_t count_by_processor(const fs::path& log, const scratch& dir) {
 // HdrHistogram's own program counts as many values in a run's latency.hlog as run.json states.
 TEST_F(runs, leave_a_log_that_others_read) {
   const ended e = run(dir_.path(), brief({"run", "contended", "--on", "memory:", "--out", out()}));
-  ASSERT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const fs::path folder = only_folder(out());
   const auto said = read_json(folder / "run.json");
   EXPECT_GT(said["counts"]["granted"], 0);
@@ -105,7 +116,7 @@ TEST_F(runs, make_a_table_as_json) {
   const ended e = run(dir_.path(), brief({"table", "--targets", (dir_ / "targets.yaml").string(),
                                           "--locks", "memory/*", "--repeats", "1", "--format",
                                           "json", "--quiet", "--out", out()}));
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto rows = nlohmann::json::parse(e.out, nullptr, false);
   ASSERT_TRUE(rows.is_array()) << e.out;
   EXPECT_EQ(rows.size(), 18u);  // six locks, three scenarios
@@ -178,7 +189,7 @@ TEST_F(runs, become_a_page) {
   // A run without a finished attempt would be left out of the median.
   const ended made =
       run(dir_.path(), with_settings(table, {"stop.samples=20", "stop.at_most=30s"}));
-  EXPECT_THAT(made.status, AnyOf(0, 3)) << made.err;
+  EXPECT_TRUE(passed_or_noisy(made));
   const std::string of_table = read_text(fs::path(out()) / "report.html");
   EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock"), HasSubstr("memory/try_lock"),
                               HasSubstr("median of 5 runs")));
@@ -269,7 +280,7 @@ TEST_P(server_runs, of_every_shipped_job_work) {
   const std::string before = state();
   for (const std::string& job : shipped_jobs()) {
     const auto play = [&] {
-      return run(dir_.path(), brief({"run", job, "--on", cluster_.target(), "--out", out()}));
+      return run(dir_.path(), brief_shipped(job, cluster_.target(), out()));
     };
     ended e = play();
     // A busy machine may not log in all clients in time, which is not what is tested here.
@@ -285,7 +296,12 @@ TEST_P(server_runs, of_every_shipped_job_work) {
       EXPECT_THAT(e.err, HasSubstr(no_readers ? "a read lock for read_share" : "(reentrant)"));
       continue;
     }
-    EXPECT_THAT(e.status, AnyOf(0, 3)) << job << ": " << e.out << e.err;
+    if (read_text(job).find("\nfaults:") == std::string::npos) {
+      EXPECT_TRUE(passed_or_noisy(e)) << job;
+    } else {
+      EXPECT_EQ(e.status, 3) << job;  // the shortened run ends before its fault
+      EXPECT_THAT(e.out, HasSubstr("faults.1: ")) << job;
+    }
     EXPECT_THAT(e.out, HasSubstr("run folder: ")) << job;
     EXPECT_EQ(state(), before) << job;
   }
@@ -295,12 +311,12 @@ TEST_P(server_runs, of_every_shipped_job_work) {
 TEST_F(runs, of_every_shipped_job_work_in_memory) {
   ASSERT_FALSE(shipped_jobs().empty());
   for (const std::string& job : shipped_jobs()) {
-    const ended e = run(dir_.path(), brief({"run", job, "--on", "memory:", "--out", out()}));
+    const ended e = run(dir_.path(), brief_shipped(job, "memory:", out()));
     if (read_text(job).find("\nfaults:") != std::string::npos) {
       EXPECT_EQ(e.status, 2) << job << ": " << e.out << e.err;
       continue;
     }
-    EXPECT_THAT(e.status, AnyOf(0, 3)) << job << ": " << e.out << e.err;
+    EXPECT_TRUE(passed_or_noisy(e)) << job;
     EXPECT_THAT(e.out, HasSubstr("run folder: ")) << job;
   }
 }
@@ -326,7 +342,7 @@ TEST_F(runs, refuse_a_wrong_password_of_mysql) {
 
   const ended good =
       run(dir_.path(), brief({"run", "contended", "--on", cluster.target(), "--out", out()}));
-  EXPECT_THAT(good.status, AnyOf(0, 3)) << good.err;
+  EXPECT_TRUE(passed_or_noisy(good));
   expect_unseen(right.password, good, out());
 }
 
@@ -347,7 +363,7 @@ TEST_F(runs, refuse_a_wrong_password_of_redis) {
   }
   const std::string url = fmt::format("redis://:swordfish@{}", place);
   const ended good = run(dir_.path(), brief({"run", "contended", "--on", url, "--out", out()}));
-  EXPECT_THAT(good.status, AnyOf(0, 3)) << good.err;
+  EXPECT_TRUE(passed_or_noisy(good));
   expect_unseen("swordfish", good, out());
 }
 

@@ -260,7 +260,7 @@ TEST_F(usage, has_short_options_for_what_everybody_sets) {
                        "--set",      "warmup=0s",  "--set",     "floor=0s",
                        "--out",      out()},
                       30s);
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   const config::job ran = config::load_job((only_folder(out()) / "job.yaml").string());
   const std::string yaml = config::print_job(ran);
   for (const char* line : {"lock: memory/try_lock", "hold: 1ms", "keys: uniform(3)", "wait: 200ms",
@@ -342,7 +342,7 @@ TEST_F(usage, makes_a_table_of_a_target_that_is_named) {
                        "one_client", "--repeats", "1", "--set", "stop.duration=200ms", "--set",
                        "stop.samples=0", "--set", "warmup=0s", "--quiet", "--out", out()},
                       60s);
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out, HasSubstr("memory/lock"));
 }
 

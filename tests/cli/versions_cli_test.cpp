@@ -17,7 +17,6 @@ namespace {
 using json = nlohmann::json;
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::StartsWith;
 
 // "valkey@9.1"
@@ -69,7 +68,7 @@ TEST(version_under_test, carries_every_lock) {
                              "--scenarios", "contended", "--set", "stop.samples=200", "--set",
                              "stop.duration=2s", "--out", out.string(), "--format", "json"});
   // 3: the machine was too busy for valid figures.
-  ASSERT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   std::vector<std::string> seen;
   for (const json& row : json::parse(e.out)) {
     seen.push_back(row.at("lock"));
@@ -89,7 +88,7 @@ TEST(version_under_test, is_named_in_the_record) {
   const ended e =
       run_on_it(dir.path(), {"run", "uncontended", "--set", fmt::format("lock={}", lock), "--set",
                              "stop.duration=1s", "--out", out.string()});
-  ASSERT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const json server = read_json(only_folder(out) / "run.json").at("provenance").at("server");
   EXPECT_THAT(server.at("server.version").get<std::string>(), StartsWith(number()));
   // Two products that speak one protocol are flavours of it.

@@ -22,8 +22,7 @@ class CommandCase(unittest.TestCase):
     def text(self, command, statuses=(0,)):
         return self.space.output(*command.split(), statuses=statuses)
 
-    def result(self, command, statuses=(0, 3)):
-        """On a busy machine a run may be INVALID, which is exit status 3."""
+    def result(self, command, statuses=None):
         return json.loads(self.text(f"{command} --format json --out out", statuses))
 
     def saved_runs(self):
@@ -79,7 +78,7 @@ class Commands(CommandCase):
         self.assertIn("PASS", [case["result"] for case in audit["cases"]])
 
     def test_try(self):
-        self.assertIn("SET NX PX", self.text("try --out out", statuses=(0, 3)))
+        self.assertIn("SET NX PX", self.text("try --out out", statuses=None))
         self.assertTrue((self.space.path / "out/report.html").exists())
 
     def test_doctor_and_clean(self):

@@ -6,6 +6,7 @@ starts, with a reason that docs/reference/options.md gives for that command and 
 """
 import http.server
 import itertools
+import json
 import re
 import sys
 import tempfile
@@ -45,6 +46,7 @@ SAMPLE = [
     ("capacity", "--agents", "--push"),
     ("gate", "--prefix", "--resume"),
     ("faults", "--agents", "--push"),
+    ("faults", "--client", "--prefix"),
 ]
 REFUSAL = re.compile(r"lockmark: (--\w+): cannot be (?:used with lockmark \w+|combined with (--\w+))"
                      r", because (.*)\n")
@@ -109,7 +111,8 @@ def check_works(space, arguments, credentials, pair, gateway):
         space.output(arguments[0], "--resume", folder, *credentials)
         after = space.index("out")
         assert after["runs"][:len(before)] == before and len(after["runs"]) > len(before)
-        assert after["exit_status"] in (0, 3)
+        verdict = json.loads((folder / f"{arguments[0]}_verdict.json").read_text())
+        assert after["exit_status"] == verdict["exit_status"]
     else:
         space.output(*arguments, "--out", "out")
     runs = [run for run in space.runs("out") if run["run"]["complete"]]

@@ -10,6 +10,9 @@ import sys
 import time
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
+
 ROOT = Path(__file__).resolve().parents[2]
 LOCKMARK = str(Path(sys.argv[1]).resolve())
 PASSWORD = "pw-c0rrect-h0rse"
@@ -52,7 +55,7 @@ class Workspace:
         self.launcher = []  # a program that runs lockmark
         (self.path / "small.yaml").write_text(JOB)
         shutil.copy(ROOT / "clients/examples/python/my_lock.py", self.path)
-        rows = (f"{n / 200},item-{n % 4},4\n" for n in range(300))
+        rows = (f"{n / 50},item-{n % 4},4\n" for n in range(100))
         (self.path / "trace.csv").write_text("time,key,hold_ms\n" + "".join(rows))
 
     def start(self, *arguments, **options):
@@ -75,10 +78,14 @@ class Workspace:
     def call(self, *arguments, **options):
         return self.finish(self.start(*arguments, **options))
 
-    def output(self, *arguments, statuses=(0, 3), **options):
-        """On a busy machine a run may be INVALID, which is exit status 3."""
+    def output(self, *arguments, statuses=None, **options):
+        """Without `statuses`, the command must pass, or be undecided because of host noise."""
+        started = time.time()
         done = self.call(*arguments, **options)
-        assert done.returncode in statuses, f"{arguments}: {done.returncode}: {done.stderr}"
+        if statuses is None:
+            host_noise.assert_passed_or_noisy(done, self.path, started)
+        else:
+            assert done.returncode in statuses, f"{arguments}: {done.returncode}: {done.stderr}"
         return done.stdout
 
     def index_file(self, out):

@@ -1,1 +1,1 @@
-end_to_end_test(compatibility_test SOURCES compatibility_test.cpp LABELS server)
+python_test(compatibility_test compatibility_test.py LABELS server)

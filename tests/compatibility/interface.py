@@ -5,8 +5,13 @@ import os
 import re
 import socket
 import subprocess
+import sys
 import threading
+import time
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
 
 JOB = """\
 load: {instances: 2, clients: 2, think: 20ms}
@@ -37,9 +42,9 @@ class Lockmark:
                               encoding="utf-8", timeout=300, check=False)
 
     def output(self, *arguments):
+        started = time.time()
         done = self.call(*arguments)
-        # On a busy machine a run may be INVALID, which is exit status 3.
-        assert done.returncode in (0, 3), f"{arguments}: {done.returncode}: {done.stderr}"
+        host_noise.assert_passed_or_noisy(done, self.directory, started)
         return done.stdout
 
     def refusal(self, arguments):

@@ -16,7 +16,9 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 ARCHIVE = Path(sys.argv[1]).resolve()
-MEASURED = (0, 3)  # A run on a busy or emulated machine may be INVALID.
+# Results may vanish with their container, so host_noise.py cannot judge status 3. Every test that
+# accepts it must also require the verdict "held", which needs grants and a complete run.
+MEASURED = (0, 3)
 
 
 def run(*command, statuses=(0,), **options):

@@ -1,12 +1,13 @@
-# The class Quick of each script is in `./check --servers`, and its class Extended in `--all`.
+# Each script's class Quick is in `./check --servers`, and its class Extended in `--extended`.
+set(with_included_clients effective_settings_test oracle_mysql_test)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 foreach(script IN LISTS scripts)
   cmake_path(GET script STEM name)
-  set(common SOURCES ../combinations/python_test.cpp LONG
-    DEFINES SCRIPT="tests/environments/${name}.py")
-  end_to_end_test(${name} ${common} ARGUMENT="Quick" LABELS server)
+  python_test(${name} ${script} Quick LABELS server LONG)
   file(STRINGS ${script} extended REGEX "^class Extended")
-  if(extended)
-    end_to_end_test(extended_${name} ${common} ARGUMENT="Extended" LABELS extended)
+  if(name IN_LIST with_included_clients)
+    python_test(extended_${name} ${script} Extended LABELS interop LONG)
+  elseif(extended)
+    python_test(extended_${name} ${script} Extended LABELS extended LONG)
   endif()
 endforeach()

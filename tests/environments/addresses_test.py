@@ -28,7 +28,7 @@ class Quick(Case):
         for name, process in processes.items():
             done = self.finish(process)
             with self.subTest(name):
-                self.assertIn(done.returncode, (0, 3), done.text)
+                self.assert_passed_or_noisy(done)
                 [run] = self.runs(name)
                 self.assertGreater(run["counts"]["granted"], 0, done.text)
 

@@ -115,7 +115,7 @@ class Quick(Case):
                                 "http://" + self.closed_port())
         done = self.call(*self.run_arguments("--launch", f"{LOCKMARK} agent"),
                          env=dict(proxies, no_proxy="", no_grpc_proxy=""))
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
 
     def test_an_agent_joins_whatever_its_time_of_day(self):
         """Only the certificate depends on it, so this shifts the clock that dates that."""
@@ -124,7 +124,7 @@ class Quick(Case):
                 self.call("invitation", launcher=[*FAKETIME.split(), offset])
                 done = self.call(*self.run_arguments("--identity", "identity",
                                                      "--launch", f"{LOCKMARK} agent"))
-                self.assertIn(done.returncode, (0, 3), done.text)
+                self.assert_passed_or_noisy(done)
                 for name in ("identity", "invitation"):
                     (self.path / name).unlink()
 

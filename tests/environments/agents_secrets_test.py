@@ -126,7 +126,7 @@ class Quick(Case):
         (self.path / "small.yaml").write_text(JOB.replace("{duration: 1s}", "{samples: 20}"))
         done = self.call("run", "small.yaml", "--on", self.write_passfile(),
                          launcher=[ROOT / "tests/agents/isolated_agents", "1"])
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
 
     def test_the_configuration_of_an_external_client(self):
         (self.path / "adapter.py").write_text(ADAPTER)

@@ -61,7 +61,7 @@ class Careful(Case):
         counter = self.enterContext(Counter(urlsplit(url).port))
         target = ("--on", with_hosts(url, counter.address), "--lock", lock, "--prefix", "app_")
         done = self.call("audit", *target, *CASES, "--format", "json")
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         notes = " ".join(json.loads(done.stdout)["notes"])
         self.assertRegex(notes, rf"--parallel was lowered from 12 to \d+, .*{setting}")
         for command in LOADS:
@@ -106,7 +106,7 @@ class Quick(Careful):
     def test_an_audit_is_lowered_or_refused_only_if_necessary(self):
         audit = ("audit", "--on", self.server.url, "--case", "exclusion.two-processes")
         done = self.call(*audit)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertNotIn("lowered", done.text)
         self.redis("config", "set", "maxclients", 10)
         done = self.call(*audit)

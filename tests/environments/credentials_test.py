@@ -110,7 +110,11 @@ class Quick(Case):
             self.assertNotIn(secret, done.text + saved.decode(errors="replace"))
 
     def check_survived(self, done):
-        self.assertIn(done.returncode, (0, 3), done.text)
+        # The reset can strand a lock until after the load, which leaves the run undecided.
+        if "before the end of the run and did not resume" in done.text:
+            self.assertEqual(done.returncode, 3, done.text)
+        else:
+            self.assert_passed_or_noisy(done)
         self.assertNotRegex(done.text, "INCOMPLETE|lockmark clean")
 
     def test_a_password_file_is_read_at_each_login(self):
@@ -221,7 +225,7 @@ class Quick(Case):
         table = self.call("table", "--scenarios", "small.yaml", "--on", account.url, "--locks",
                           "redis/lua", "--repeats", "1",
                           "--password-command=cat secret", "--out", "table")
-        self.assertIn(table.returncode, (0, 3), table.text)
+        self.assert_passed_or_noisy(table)
         [index] = [f for f in (self.path / "table").glob("*.json") if '"options"' in f.read_text()
                    and "directory" in json.loads(f.read_text())]
         self.assertNotIn("cat secret", index.read_text())

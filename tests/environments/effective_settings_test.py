@@ -11,7 +11,7 @@ class Settings(Case):
         query = "&".join(f"{name}={quote(value)}" for name, value in given.items())
         done, runs = self.run_unstalled("small.yaml", "--on", f"local:{topology}?{query}",
                                         *arguments)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         [run] = runs
         provenance = run["provenance"]
         self.assertEqual({name: provenance["server"][f"server.setting.{name}"] for name in given},
@@ -95,7 +95,7 @@ class Extended(Settings):
         timed_out = "deadline exceeded|i/o timeout"
         self.assertRegex(self.call(*job, "--set", "options.timeout_factor=0.005").text, timed_out)
         done = self.call(*job, "--set", "options.timeout_factor=0.5")
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertNotRegex(done.text, timed_out)
 
 

@@ -125,7 +125,7 @@ class Extended(Failovers):
             os.kill(pid, signal.SIGSTOP)
             done = self.call("run", "small.yaml", "--on", servers.url, "--set", "load.instances=8")
             os.kill(pid, signal.SIGCONT)
-            self.assertIn(done.returncode, (0, 3), done.text)
+            self.assert_passed_or_noisy(done)
             self.assertIn("1 of 3 servers could not be reached", done.text)
 
     def test_a_silent_replica_is_no_event(self):

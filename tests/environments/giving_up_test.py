@@ -10,8 +10,11 @@ class Quick(Case):
         done = self.call("run", ROOT / "results/compare/overload/job.yaml", "--lock", lock,
                          "--on", "local:" + lock.split("/")[0], "--set", "warmup=0s",
                          "--duration", "2s", "--out", "out", *options)
-        self.assertIn(done.returncode, (0, 3), done.text)
-        return self.runs("out")[0]
+        # These locks can stop granting under overload, as their libraries do.
+        [run] = self.runs("out")
+        self.assertTrue(run["run"]["complete"], done.text)
+        self.assertNotEqual(run["conclusion"]["grade"], "fail", done.text)
+        return run
 
     def test_an_etcd_waiter_gives_up_if_its_last_read_is_late(self):
         # A stall can still delay the grant of a free key, which takes only one request.

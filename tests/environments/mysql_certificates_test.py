@@ -147,7 +147,7 @@ class Quick(Case):
                         self.addCleanup(writer.kill)
                     done = self.call("run", "small.yaml", "--on", f"{url}?{mode}",
                                      env={"SSL_CERT_FILE": str(bundle)})
-                    self.assertIn(done.returncode, (0, 3), done.text)
+                    self.assert_passed_or_noisy(done)
 
     def test_each_mode_with_each_certificate(self):
         cases = list(itertools.product(("127.0.0.1", "localhost", "socket"), MODES,

@@ -12,7 +12,7 @@ class Targets(Case):
     def call_on(self, command, *targets):
         """Returns the process and the topologies in its result."""
         done = self.call(*command, "--format", "json", *(f"--on={t}" for t in targets))
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         return done, {row["topology"] for row in json.loads(done.stdout)}
 
 

@@ -46,7 +46,7 @@ class Targets(Case):
     def assert_accepted(self, url, *arguments, proven=True, **options):
         out = f"run-{len(list(self.path.glob('run-*')))}"
         done = self.call("run", "small.yaml", "--on", url, "--out", out, *arguments, **options)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         [run] = self.runs(out)
         self.assertEqual(run["cluster"]["events"], [])
         if proven:

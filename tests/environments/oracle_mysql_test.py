@@ -73,7 +73,7 @@ class Extended(OnMySql):
     def test_shedlock_makes_the_first_login(self):
         done, runs = self.run_unstalled("small.yaml", "--on", f"local:{MYSQL}",
                                         "--client", "shedlock")
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertGreater(runs[0]["success_rate"], 0)
 
 

@@ -37,7 +37,7 @@ class Quick(Case):
     def push(self, group="", **variables):
         done = self.call("run", "small.yaml", "--on", "memory:", "--push", self.url + group,
                          env={**NO_CI, **variables})
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertNotIn("cannot push", done.text)
 
     def test_a_ci_job_replaces_its_own_series(self):

@@ -104,7 +104,7 @@ class RedisCase(Case):
         stop = ("stop.duration=200ms", "stop.owner_changes=20", "stop.at_most=60s")
         done, _ = self.run_unstalled("small.yaml", "--on", target, "--lock", f"redis/{lock}",
                                      *(f"--set={setting}" for setting in (*stop, *settings)))
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertIn("verdict held", done.text)
         self.assertNotIn("lockmark clean", done.text)
         return done.text
@@ -178,7 +178,7 @@ class Quick(RedisCase):
         self.assertEqual(done.returncode, 2, done.text)
         self.assertIn("set server-name=NAME", done.text)
         done = self.call("run", "small.yaml", "--on", target + "&server-name=localhost")
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
 
     def test_balancer_over_two_primaries(self):
         ports = self.redis(), self.redis()

@@ -23,7 +23,7 @@ class ResumeCase(Case):
     def make(self, *command, user="them"):
         """Makes the folder `results`, and returns its index."""
         done = self.call(*(command or TABLE), "--out", "results", user=user)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         [index] = (self.path / "results").glob("**/*_runs.json")
         return index
 
@@ -38,7 +38,7 @@ class ResumeCase(Case):
         return self.call("table", "--resume", "results", *options, **settings)
 
     def expect_resumed(self, done):
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
 
     def check_links(self, command, *options):
         """Replaces each result file with a link, and resumes the command."""

@@ -18,7 +18,9 @@ class Quick(Case):
                          "--case", "exclusion.one-process", "--set", "options.hello_within=6s",
                          launcher=["env", f"PATH={go.parent}:{os.environ['PATH']}"],
                          env={"LOCKMARK_CACHE": str(self.path / ".cache")})
-        self.assertIn(done.returncode, (0, 3), done.text)
+        # The adapter got as far as locking, which it does in memory.
+        self.assertEqual(done.returncode, 3, done.text)
+        self.assertIn("acquire reports success without sending a request", done.text)
 
 
 if __name__ == "__main__":

@@ -55,7 +55,7 @@ class Split(Case):
 
             balancer.ports = [one.port]
             done = self.call("run", "small.yaml", "--on", url, "--out", backend)
-            self.assertIn(done.returncode, (0, 3), done.text)
+            self.assert_passed_or_noisy(done)
             [run] = self.runs(backend)
             self.assertEqual(run["cluster"], {"unproven": None, "events": []})
             self.assertIsNone(run["verdict"]["cause"])
@@ -72,6 +72,8 @@ class Split(Case):
         redis(new.port, "replicaof", "no", "one")
         redis(old.port, "replicaof", "127.0.0.1", new.port)
         balancer.ports = [new.port]
+        # The reset can also hit the inspection that first reaches the new primary.
+        balancer.cuts_once_at = b"*1\r\n$4\r\nINFO\r\n"
         balancer.reset()
         done = self.finish(process)
         self.assertRegex(

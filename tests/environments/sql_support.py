@@ -19,7 +19,7 @@ class SqlCase(Case):
     def assert_holds(self, url, lock, *arguments):
         """Returns the output and the run.json document. A noisy machine may make it INVALID."""
         done, runs = self.run_lock(url, lock, *arguments)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         [run] = runs
         self.assertTrue(run["verdict"]["held"], done.text)
         self.assertEqual(run["cluster"], {"unproven": None, "events": []})

@@ -18,6 +18,9 @@ import unittest
 from pathlib import Path
 from urllib.parse import urlsplit
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
+
 ROOT = Path(__file__).resolve().parents[2]
 LOCKMARK = str(Path(sys.argv[1]).resolve())
 BACKENDS = ("redis", "zookeeper", "etcd", "mysql", "postgres")
@@ -79,6 +82,7 @@ class Balancer:
         self.ports = list(ports)
         self.accepted = 0
         self.busiest = 0  # the most reads on one connection
+        self.cuts_once_at = None  # bytes that make it close their connection
         self._turns = itertools.count()
         self._open = set()
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
@@ -113,6 +117,8 @@ class Balancer:
                 self.busiest = max(self.busiest, reads)
                 for key, _ in ready.select():
                     data = key.fileobj.recv(65536)
+                    if data == self.cuts_once_at:
+                        data = self.cuts_once_at = None
                     if not data:
                         raise ConnectionResetError
                     key.data.sendall(data)
@@ -140,10 +146,12 @@ class Case(unittest.TestCase):
         # The system's Python has the redis package.
         environment = dict(os.environ, XDG_RUNTIME_DIR=str(self.path),
                            PATH="/usr/bin:" + os.environ["PATH"], **(env or {}))
+        started = time.time()
         process = subprocess.Popen(
             [*map(str, launcher), LOCKMARK, *map(str, arguments)], env=environment, cwd=self.path,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             encoding="utf-8")
+        process.started = started
         self.enterContext(process)
         self.addCleanup(process.kill)
         return process
@@ -151,10 +159,14 @@ class Case(unittest.TestCase):
     @staticmethod
     def finish(process):
         """The result has `text`: both output streams, without line wrapping."""
-        out, err = process.communicate(timeout=300)
+        out, err = process.communicate(timeout=600)
         done = subprocess.CompletedProcess(process.args, process.returncode, out, err)
         done.text = " ".join((out + " " + err).split())
+        done.started = process.started
         return done
+
+    def assert_passed_or_noisy(self, done):
+        host_noise.assert_passed_or_noisy(done, self.path, done.started)
 
     def call(self, *arguments, **options):
         return self.finish(self.start(*arguments, **options))

@@ -10,7 +10,7 @@ class Quick(Case):
                           "--scenarios", "mix.yaml", "--repeats", "1",
                           "--sweep", "operations.refresh_token.hold=1ms,2ms", "--out", "out")
         for done in (first, self.call("table", "--resume", "out")):
-            self.assertIn(done.returncode, (0, 3), done.text)
+            self.assert_passed_or_noisy(done)
             self.assertIn("2ms", done.text)
             self.assertNotIn("***", done.text)
 

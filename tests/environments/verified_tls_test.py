@@ -77,7 +77,7 @@ class Quick(Case):
 
     def expect_grants(self, url, *options):
         done, grants = self.run_on(url, *options)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         self.assertGreater(grants, 0, done.text)
 
     def expect_mismatch(self, url, *options):

@@ -125,7 +125,7 @@ class SecurityCase(Case):
 
     def expect_held(self, process):
         done = self.finish(process)
-        self.assertIn(done.returncode, (0, 3), done.text)
+        self.assert_passed_or_noisy(done)
         [run] = self.runs(self.out)
         self.assertEqual(run["run"]["status"], "complete", done.text)
         self.assertEqual(run["verdict"]["violations"], 0)
@@ -284,7 +284,7 @@ class Extended(SecurityCase):
                     ("capacity", "small.yaml", "--slo", "p50<900ms", "--budget", "20s",
                      "--out", "capacity")):
                 done = self.call(*command, *LOCK, "--on", url)
-                self.assertIn(done.returncode, (0, 3), done.text)
+                self.assert_passed_or_noisy(done)
                 self.assertGreater(self.runs(command[-1])[0]["counts"]["granted"], 0)
 
             nodes = count(servers.port, "Node count", url)

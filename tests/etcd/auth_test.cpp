@@ -41,7 +41,7 @@ TEST_F(etcd_auth, a_hold_outlives_its_jwt_and_its_lease_time) {
   grant_printed_role();
   const ended e = run_job("etcd/mutex", {"load.clients=1", "stop.at_most=500ms", "hold=6s",
                                          "wait=20s", "load.think=0s", "session_timeout=3s"});
-  ASSERT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   const json result = json::parse(e.out);
   EXPECT_EQ(result.at("verdict").at("violations"), 0);
   EXPECT_GE(result.at("cost_per_acquire").at("grants"), 2);
@@ -79,7 +79,7 @@ TEST_F(etcd_auth, the_printed_role_is_enough_for_every_lock) {
     EXPECT_EQ(doctor_details("failed", {"--lock", lock, "--set", prefix}), "") << lock;
     const ended e = run_job(
         lock, {prefix, "hold=400ms", "wait=600ms", "session_timeout=3s", "stop.duration=1s"});
-    ASSERT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+    ASSERT_TRUE(passed_or_noisy(e));
     const json counts = json::parse(e.out).at("counts");
     EXPECT_GT(counts.at("granted"), 0) << lock;
     EXPECT_GT(counts.at("refused_deadline"), 0) << lock;

@@ -159,7 +159,7 @@ json etcd_environment::expect_success(const std::string& lock, const words& sett
 
 json etcd_environment::expect_success(const ended& e) {
   SCOPED_TRACE(e.err);
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(e));
   json result = json::parse(e.out);
   const json& counts = result.at("counts");
   EXPECT_EQ(result.at("success_rate"), 1.0) << counts;

@@ -13,5 +13,6 @@ end_to_end_test(likeness_test SOURCES likeness_test.cpp
 end_to_end_test(redisson_likeness_test SOURCES likeness_test.cpp
   USES lm_conformance DEFINES REDISSON_ONLY=true LABELS contention LONG)
 set_tests_properties(likeness_test redisson_likeness_test PROPERTIES RUN_SERIAL TRUE)
-end_to_end_test(exec_scripts_test SOURCES scripts_test.cpp DEFINES DOWNLOADS=0 LABELS server)
-end_to_end_test(fetch_test SOURCES scripts_test.cpp DEFINES DOWNLOADS=1 LABELS interop LONG)
+python_test(exec_batches_test batches_test.py LABELS server LONG)
+script_test(fetch_offline_test ../../clients/test_fetch.py Offline LABELS server)
+script_test(fetch_test ../../clients/test_fetch.py Downloads LABELS interop LONG)

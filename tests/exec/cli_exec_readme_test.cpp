@@ -14,7 +14,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::EndsWith;
 using testing::HasSubstr;
 using testing::Not;
@@ -56,7 +55,7 @@ TEST_F(readme_commands, on_a_server_of_ones_own) {
   // Renewed each second, two seconds before its lease would expire.
   const std::string renewed = " --set renew=true --set lease=3s --set hold=2500ms";
   const ended e = shell(line + redis.target() + shorter + renewed);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out, HasSubstr("verdict    held"));
   const auto counts = read_json(only_folder(dir_ / "runs") / "run.json")["counts"];
   EXPECT_GT(counts["renewals"], 0) << counts;
@@ -73,7 +72,7 @@ TEST_F(readme_commands, need_no_key_list_with_protocol_version_2) {
       "lockmark run many_keys --lock exec/lock --keys unique --rate 100 --clients 4 --duration 1 "
       "--set 'options.command=python3 my_lock.py' --on ";
   const ended e = shell(line + redis.target());
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_GT(read_json(only_folder(dir_ / "runs") / "run.json")["counts"]["granted"], 0);
 }
 

@@ -13,7 +13,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
@@ -141,7 +140,7 @@ TEST_F(odd_clients, that_fall_silent_lose_their_server) {
 
 TEST_F(odd_clients, that_are_not_odd_hold) {
   const ended all = run_with("growing_tokens", std::string(a_moment) + "renew: true\n");
-  EXPECT_THAT(all.status, AnyOf(0, 3)) << all.out << all.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(all));
   EXPECT_THAT(all.out, HasSubstr("verdict    not tested: each client used a different key"));
   EXPECT_EQ(result()["verdict"]["violations"], 0);
   EXPECT_GT(result()["counts"]["granted"], 100);
@@ -162,7 +161,7 @@ double response_p50_ms(const nlohmann::json& run) {
 // What waits for the program's only thread is a caller's wait, and no pipe.
 TEST_F(odd_clients, that_queue_inside_are_as_slow_as_they_are) {
   const ended all = run_with("one_worker", a_crowd);
-  EXPECT_THAT(all.status, AnyOf(0, 3)) << all.out << all.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(all));
   EXPECT_GT(response_p50_ms(result()), 16) << "eight times a call's work, which is what it said";
   EXPECT_LT(p50_ms(result()["durations"]["pipe"]), 8) << all.out;
   if (all.status == 0) {
@@ -182,7 +181,7 @@ TEST_F(odd_clients, that_read_late_leave_an_estimate) {
 // Nothing is taken out, so that the times are too long and not too short.
 TEST_F(odd_clients, that_stamp_nothing_give_bounds) {
   const ended all = run_with("no_stamps", a_crowd);
-  EXPECT_THAT(all.status, AnyOf(0, 3)) << all.out << all.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(all));
   EXPECT_THAT(
       all.out,
       AllOf(HasSubstr(all.status == 0 ? "figures    limited by" : "figures    INVALID"),

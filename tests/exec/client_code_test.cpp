@@ -11,7 +11,6 @@ namespace lockmark::cli {
 namespace {
 
 using testing::AllOf;
-using testing::AnyOf;
 using testing::HasSubstr;
 
 class client_project : public testing::Test {
@@ -128,14 +127,14 @@ TEST_F(client_project, the_gate_refuses_a_side_that_restarts_with_other_code) {
 
 TEST_F(client_project, resume_refuses_an_edited_library_and_accepts_a_restored_one) {
   write_project();
-  ASSERT_THAT(shell(table_ + "--repeats 1").status, AnyOf(0, 3));
+  ASSERT_TRUE(passed_or_noisy(shell(table_ + "--repeats 1")));
   write("shop.py", "DELAY = 0.002\n");
   const ended e = shell("$lockmark table --resume out --repeats 2");
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, AllOf(HasSubstr("--resume: the client my_lock.py has changed"),
                            HasSubstr("shop.py has different contents")));
   write_project();
-  EXPECT_THAT(shell("$lockmark table --resume out --repeats 2").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(shell("$lockmark table --resume out --repeats 2")));
   EXPECT_EQ(read_json(dir_ / "out/table_runs.json").at("runs").size(), 2U);
 }
 

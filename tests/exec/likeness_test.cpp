@@ -92,7 +92,7 @@ program start(const likeness& what, const char* lock, const std::string& target,
 
 nlohmann::json finished_run(program& running, const scratch& where) {
   const ended e = running.wait(180s);
-  EXPECT_TRUE(e.status == 0 || e.status == 3) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   return read_json(only_folder(where / "runs") / "run.json");
 }
 

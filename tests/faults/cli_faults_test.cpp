@@ -69,7 +69,7 @@ TEST_F(runs_with_faults, are_shown_on_a_tour) {
 // its only server was silent for longer than a run otherwise tolerates.
 TEST_F(runs_with_faults, show_them_where_they_were) {
   const ended e = run_job({"{do: pause, who: master, at: 1s, for: 1s}"}, "local:redis");
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto r = result();
   const auto marks = marks_but_stalls(r);
   ASSERT_EQ(marks.size(), 1U);
@@ -94,8 +94,10 @@ TEST_F(runs_with_faults, bring_killed_servers_back) {
   const ended e = run_job({"{do: kill, who: server 1, at: 500ms, for: 500ms, data: lost}",
                            "{do: cut, who: servers, at: 2s, for: 500ms}"},
                           "local:redis");
-  // A lock without data may be granted twice; a machine may stall.
-  EXPECT_THAT(e.status, testing::AnyOf(0, 1, 3)) << e.err;
+  // A lock without data may be granted twice.
+  if (e.status != 1) {
+    EXPECT_TRUE(passed_or_noisy(e));
+  }
   const auto r = result();
   const auto marks = marks_but_stalls(r);
   ASSERT_EQ(marks.size(), 2U);
@@ -116,7 +118,7 @@ TEST_F(runs_with_faults, come_on_top_of_a_longer_round_trip) {
   for (const char* participants : {"participants=0", "participants=1"}) {
     fs::remove_all(dir_ / "runs");
     const ended e = lone("local:redis", participants);
-    EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;  // 3: the machine was frozen meanwhile
+    EXPECT_TRUE(passed_or_noisy(e));
     const auto r = result();
     EXPECT_EQ(r.at("run").at("rtt_ns"), 4'000'000);
     EXPECT_EQ(r.at("run").at("rtt_jitter_ns"), 100'000);
@@ -147,7 +149,7 @@ TEST_F(runs_with_faults, let_commands_hit_servers_of_others) {
                    cli, cli),
        "{do: stall, who: server 1, at: 2500ms, for: 500ms}"},
       servers.target());
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto r = result();
   const auto marks = marks_but_stalls(r);
   ASSERT_EQ(marks.size(), 2U);

@@ -90,7 +90,7 @@ TEST_F(gate_command, draws_a_seed_for_both_sides_of_a_pair) {
   std::vector<std::uint64_t> seeds;
   for (const std::string_view name : {"one", "two"}) {
     const ended e = run(dir_.path(), job + words{"--out", out(name)}, 60s);
-    ASSERT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // 3: this machine stalled
+    ASSERT_TRUE(passed_or_noisy(e));
     const fs::path folder = only_folder(out(name));
     const auto session = read_json(folder / "gate.json");
     seeds.push_back(session.at("seed").get<std::uint64_t>());
@@ -133,7 +133,7 @@ TEST_F(gate_command, takes_a_stored_run_as_baseline) {
   const ended first = run(dir_.path(), words{"run"} + job +
                                            words{"--set", "stop.duration=1s", "--set",
                                                  "stop.at_most=1s", "--out", out("stored")});
-  ASSERT_THAT(first.status, AnyOf(0, 3)) << first.err;
+  ASSERT_TRUE(passed_or_noisy(first));
   const fs::path stored = only_folder(out("stored"));
   auto content = read_json(stored / "run.json");
   content["verdict"]["valid"] = true;  // even if the machine stalled; counts are exact anyway
@@ -168,7 +168,7 @@ TEST_F(gate_command, keeps_passwords_to_itself) {
   const ended e =
       gate({"uncontended", "--on", servers.target(), "--set", "lock=mysql/for_update", "--baseline",
             "lease=20s", "--block", "500ms", "--metrics", "commands_per_acquire"});
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;  // 3: this machine stalled
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out + e.err, Not(HasSubstr(target->password)));
   EXPECT_THAT(files_with(out(), target->password), testing::IsEmpty());
   const fs::path session = only_folder(out());
@@ -240,7 +240,7 @@ TEST_F(gate_command, limits_that_hold_change_nothing) {
       run(dir_.path(), {"run", "contended", "--on", "memory:", "--set", "lock=memory/lock", "--set",
                         "hold=1ms", "--quiet", "--out", out(), "--set", "stop.duration=1s", "--set",
                         "stop.samples=0", "--set", "stop.at_most=1s", "--fail", "p50>10s"});
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;  // 3: this machine stalled; 1: a limit was exceeded
+  EXPECT_TRUE(passed_or_noisy(e));
 }
 
 }  // namespace

@@ -12,7 +12,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::Not;
 using words = std::vector<std::string>;
@@ -48,7 +47,7 @@ class input : public testing::Test {
 
   std::string output(words arguments) const {
     const ended e = run_after("export LC_ALL=C", std::move(arguments));
-    EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+    EXPECT_TRUE(passed_or_noisy(e));
     return e.out;
   }
 

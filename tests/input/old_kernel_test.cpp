@@ -27,7 +27,7 @@ class old_kernel : public testing::TestWithParam<const char*> {
   }
 
   static nlohmann::json completed(const ended& e) {
-    EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+    EXPECT_TRUE(passed_or_noisy(e));
     auto result = nlohmann::json::parse(e.out);
     EXPECT_EQ(result["run"]["status"], "complete");
     EXPECT_GT(result["counts"]["granted"], 0);

@@ -89,7 +89,7 @@ TEST(trace_replay, suggests_a_mapping_that_works_in_a_shell) {
   // The saved job has the mapping, and --quiet still reports the lost row.
   const ended again = run(dir.path(), {"run", only_folder(dir / "runs") / "job.yaml", "--on",
                                        "memory:", "--quiet", "--out", dir / "again"});
-  EXPECT_THAT(again.status, testing::AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(again));
   EXPECT_THAT(again.err, testing::AllOf(testing::HasSubstr("skipped 1 row: no key (line 4)"),
                                         testing::Not(testing::HasSubstr("distinct keys"))));
 }

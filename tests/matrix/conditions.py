@@ -31,6 +31,7 @@ LOADS = {
     "light": (2, "500ms", "100ms", 8),
     "overload": (16, "200ms", "0s", 120),
     "try_lock": (4, "1ms", "20ms", 60),  # the timeout is shorter than a round trip
+    "no_wait": (4, "500us", "20ms", 60),
 }
 KEYS = {"one": ("one", 1), "several": ("uniform(3)", 1), "two_at_once": ("uniform(6)", 2)}
 
@@ -78,16 +79,42 @@ def job_of(case):
     }
     if lock == "redis/redlock":
         job["options"]["node_timeout"] = "10000ms"
+    # Without a watchdog, Redisson first leases each part for twice the wait, and so loses it here.
+    if lock in ("redis/redisson_multi", "redis/redisson_red") and may_starve(job):
+        job["options"]["watchdog"] = "true"
     if case["renew"] == "yes":
         job |= {"renew": True, "lease": "3s", "hold": "1100ms", "stop": {"duration": "4s"}}
     return job
+
+
+def far_away(job):
+    """The job between continents, where the round trips of the setup and cleanup add up."""
+    return job | {"rtt": "150ms", "keys": "own", "wait": "10s", "stop": {"duration": "5s"}}
+
+
+def with_long_queue(job):
+    """The job with so many clients for one connection that each request queues for 12 s."""
+    return job | {
+        "load": {"instances": 1, "clients": 60}, "connections": "pool(1)", "rtt": "200ms",
+        "keys": "own", "keys_per_attempt": 1, "wait": "20s", "lease": "600s", "warmup": "0s",
+        "command_timeout": "3s", "give_up_after": "120s", "stop": {"duration": "5s"},
+    }
+
+
+def with_crowded_pool(job):
+    """The job with attempts that mostly time out in the pool's queue, for longer than a lease."""
+    return job | {
+        "load": {"instances": 1, "clients": 100}, "connections": "pool(2)", "rtt": "40ms",
+        "keys": "uniform(50)", "keys_per_attempt": 1 if "optimistic" in job["lock"] else 4,
+        "wait": "1s", "lease": "3s", "stop": {"duration": "8s"},
+    }
 
 
 def may_starve(job):
     """Whether the lock's own algorithm can grant nothing in this job."""
     # Redisson gives a multi-lock back if the timeout has passed after any of its parts.
     if job["lock"] in ("redis/redisson_multi", "redis/redisson_red"):
-        return job["wait"] == LOADS["try_lock"][1]
+        return job["wait"] in (LOADS["try_lock"][1], LOADS["no_wait"][1])
     # At REPEATABLE READ, the gap lock of each new client blocks the INSERTs of the others.
     return job["lock"] == "mysql/for_update" and job.get("options") == {"rows": "on_demand"}
 
@@ -108,6 +135,16 @@ def all_pairs(cases, random):
             yield cases[best]
 
 
+def each_topology(cases, random):
+    """Chooses two light cases for each topology."""
+    by_topology = {}
+    for case in cases:
+        if (case["load"], case["keys"], case["renew"]) == ("light", "one", "no"):
+            by_topology.setdefault(case["topology"], []).append(case)
+    for its_cases in by_topology.values():
+        yield from random.sample(its_cases, 2)
+
+
 def sample(cases, random):
     """Overloads each lock over a network, on MySQL too, and adds a few cases on one cluster."""
     def choose(count, condition):
@@ -120,6 +157,7 @@ def sample(cases, random):
         wanted = {"lock": lock, "topology": topology, "load": "overload", "renew": "no"}.items()
         yield from choose(1, lambda c, wanted=wanted: wanted <= c.items() and c["rtt"] != "0ms")
     used = set(first_topology.values())
-    yield from choose(4, lambda c: c["topology"] in used and c["load"] != "overload")
+    for load in LOADS:
+        yield from choose(1, lambda c, load=load: c["topology"] in used and c["load"] == load)
     cluster = choose(1, lambda c: c["topology"] not in used)[0]["topology"]
     yield from choose(3, lambda c: c["topology"] == cluster)

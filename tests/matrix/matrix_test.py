@@ -32,6 +32,21 @@ def lacks_grants(job, run, timeline):
     return not any(row["granted"] for row in late_rows) and not conditions.may_starve(job)
 
 
+def misleading_parts_of(run):
+    """Yields the labels and times that the run's own counts contradict."""
+    counts, response = run["counts"], run["quantiles"]["response"]
+    refusals = counts["refused_busy"] + counts["refused_conflict"]
+    for entry in response["quantiles"]:
+        is_censored = isinstance(entry["value_ns"], str)
+        if entry.get("refused") and not refusals:
+            yield f"a percentile reads refused, but no attempt was: {entry}"
+        if is_censored and not entry.get("refused") and (
+                counts["refused_busy"] == response["not_granted"]):
+            yield f"a percentile reads timed out, but no attempt did: {entry}"
+    if (run["verdict"]["bottleneck"] or {}).get("message", {}).get("id") == "bottleneck_stall":
+        yield f"the server is blamed: {run['verdict']['bottleneck']}"
+
+
 def problems_of(job, run, timeline):
     """Yields whatever a correct lock on a healthy server must not show."""
     counts, verdict = run["counts"], run["verdict"]
@@ -46,7 +61,9 @@ def problems_of(job, run, timeline):
         yield f"stuck or leaked keys: {verdict['progress']}"
     if lacks_grants(job, run, timeline):
         yield f"no grant in the second half, {counts['granted']} in all"
-    if counts["refused_busy"] and not (job.get("options") or run["deadlocks"]):
+    yield from misleading_parts_of(run)
+    tries_once = job["wait"] == conditions.LOADS["no_wait"][1]
+    if counts["refused_busy"] and not (tries_once or job.get("options") or run["deadlocks"]):
         yield f"refused before the timeout: {counts['refused_busy']}"
     if job.get("renew") and counts["granted"] > 1 and not counts["renewals"]:
         yield "no renewal"
@@ -56,8 +73,12 @@ def problems_of(job, run, timeline):
     if sum(row["granted"] for row in timeline) != counts["granted"]:
         yield "the timeline has another number of grants"
     if "rate" in job["load"]:
-        due = int(job["load"]["rate"].removesuffix("/s")) * run["run"]["window_s"]
-        if abs(counts["attempts"] + counts["dropped"] - due) > job["load"]["instances"]:
+        rate = int(job["load"]["rate"].removesuffix("/s"))
+        due = rate * run["run"]["window_s"]
+        # A worker that is late when the run ends does not start the arrivals that it has missed.
+        unstarted = rate * (run["durations"]["loop_lag"]["max_ns"] or 0) / 1e9
+        missing, rounding = due - counts["attempts"] - counts["dropped"], job["load"]["instances"]
+        if not -rounding <= missing <= rounding + unstarted:
             yield f"{due:.0f} arrivals were due: {counts}"
 
 
@@ -110,7 +131,7 @@ class Matrix(support.Case):
                 self.assertIn("Nothing to remove", self.call("clean", servers.url).text)
         return runs
 
-    def check_cases(self, choose):
+    def check_cases(self, choose, change=lambda job: job):
         locks = json.loads(self.call("list", "--format", "json").stdout)
         jobs = {}
         for backend in conditions.CONNECTIONS:
@@ -119,10 +140,38 @@ class Matrix(support.Case):
             for case in choose(cases, random.Random(SEED)):
                 name = conditions.label(case)
                 if re.search(os.environ.get("MATRIX_ONLY", ""), name):
-                    jobs.setdefault(case["topology"], {})[name] = conditions.job_of(case)
+                    jobs.setdefault(case["topology"], {})[name] = change(conditions.job_of(case))
         self.assertTrue(jobs, "MATRIX_ONLY matches no case")
         for topology, its_jobs in jobs.items():
             self.check(topology, its_jobs)
+
+    def check_long_queues(self, choose):
+        """Time in the queue for a connection must become neither an error nor a leaked key."""
+        jobs = {}
+        for lock in json.loads(self.call("list", "--format", "json").stdout):
+            case = next(conditions.cases_of(lock), None)
+            backend = lock["lock"].split("/")[0]
+            # A lock that belongs to a connection keeps it, so its release does not queue.
+            if case and len(conditions.CONNECTIONS[backend]) > 1 and (
+                    "session-bound" not in lock["features"]):
+                jobs.setdefault(case["topology"], []).append(conditions.job_of(case))
+        with ThreadPoolExecutor(32) as pool:
+            results = []
+            for topology, its_jobs in choose(jobs).items():
+                url = self.enterContext(support.Servers(topology)).url
+                for change in (conditions.with_long_queue, conditions.with_crowded_pool):
+                    results += [(job, pool.submit(self.play_once, job, url))
+                                for job in map(change, its_jobs)]
+            for job, result in results:
+                with self.subTest(json.dumps(job)):
+                    run, _ = result.result()
+                    self.assertEqual(run["run"]["status"], "complete", run["run"])
+                    self.assertEqual(run["verdict"]["errors"]["texts"], [])
+                    self.assertEqual([name for name in FAILURES if run["counts"][name]], [])
+                    self.assertEqual(run["verdict"]["progress"]["keys"], [])
+                    if run["run"]["topology"] != "redis-independent":  # it has a pool per server
+                        self.assertGreater(run["durations"]["pool_wait"]["max_ns"],
+                                           0.55 * run["run"]["wait_ns"])
 
 
 class Sample(Matrix):
@@ -133,6 +182,12 @@ class Sample(Matrix):
 class AllPairs(Matrix):
     def test_all_pairs(self):
         self.check_cases(conditions.all_pairs)
+
+    def test_every_topology_far_away(self):
+        self.check_cases(conditions.each_topology, conditions.far_away)
+
+    def test_long_queues(self):
+        self.check_long_queues(lambda jobs: jobs)
 
 
 class Overload(Matrix):
@@ -162,14 +217,13 @@ class Overload(Matrix):
                                  for lock in locks for rtt in ("1ms", "10ms")})
 
     def test_a_release_outlasts_a_long_queue_for_the_pool(self):
-        queue = {"keys": "own", "connections": "pool(1)", "command_timeout": "2s",
-                 "give_up_after": "30s", "warmup": "0s", "stop": {"duration": "1s"}}
-        for lock in ("redis/redisson", "mysql/unique_key"):
-            job = self.job(lock, "100ms", 28, "5s") | queue
-            with support.Servers(lock.split("/")[0]) as servers:
-                run, _ = self.play_once(job, servers.url)
-            self.assertEqual(run["verdict"]["errors"]["texts"], [], lock)
-            self.assertGreater(run["durations"]["release"]["max_ns"], 2e9, lock)
+        self.check_long_queues(lambda jobs: {
+            name: random.Random(SEED).sample(jobs[name], 2) for name in ("redis", "mysql")})
+
+    def test_several_redis_servers_far_away(self):
+        for lock, topology in (("redis/redisson", "redis-cluster"),
+                               ("redis/redisson_red", "redis-independent")):
+            self.check(topology, {lock: conditions.far_away(self.job(lock, clients=2))})
 
     def test_etcd_lock_service_times_out_while_it_holds_another_key(self):
         job = self.job("etcd/lock_service", "1ms") | {"keys": "uniform(6)", "keys_per_attempt": 2}

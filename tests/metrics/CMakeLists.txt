@@ -1,6 +1,4 @@
 end_to_end_test(cli_metrics_test SOURCES cli_metrics_test.cpp USES lm_metrics_testing LABELS server)
 
-set(live SOURCES ../combinations/python_test.cpp LONG
-  DEFINES SCRIPT="tests/metrics/live_report_test.py")
-end_to_end_test(live_report_test ${live} ARGUMENT="Quick" LABELS server)
-end_to_end_test(extended_live_report_test ${live} ARGUMENT="Extended" LABELS extended)
+python_test(live_report_test live_report_test.py Quick LABELS server LONG)
+python_test(extended_live_report_test live_report_test.py Extended LABELS extended LONG)

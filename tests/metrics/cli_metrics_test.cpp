@@ -26,7 +26,6 @@ using metrics::http_get;
 using metrics::reading;
 using metrics::scrape;
 using testing::AllOf;
-using testing::AnyOf;
 using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -157,7 +156,7 @@ TEST_F(watched, agrees_with_what_it_writes) {
   int pages = 0;
   const std::string last = scrape_to_the_end(port, pages);
   const ended e = p.wait(10s);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_GT(pages, 5);
   const scrape page(last);
   expect_agreement(page, read_json(only_folder(out()) / "run.json"));
@@ -200,7 +199,7 @@ TEST_F(watched, is_checked_by_a_tool_that_complains) {
 TEST_F(watched, waits_for_a_last_scrape_only_where_it_is_of_use) {
   const std::vector<std::string> patient = {"--metrics", "127.0.0.1:0", "--metrics-linger", "1h"};
   const ended alone = run(dir_.path(), on("memory:", patient, "500ms"), 20s);
-  EXPECT_THAT(alone.status, AnyOf(0, 3)) << alone.err;
+  EXPECT_TRUE(passed_or_noisy(alone));
   EXPECT_THAT(alone.err, HasSubstr("nothing scraped the metrics"));
 
   program p(lockmark(on("memory:", patient, "1s")), dir_.path());
@@ -209,7 +208,7 @@ TEST_F(watched, waits_for_a_last_scrape_only_where_it_is_of_use) {
   ASSERT_TRUE(p.says("for a final scrape of the metrics")) << p.err();
   EXPECT_THAT(p.out(), HasSubstr("run folder: "));
   p.signal(SIGINT);
-  EXPECT_THAT(p.wait(10s).status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(p.wait(10s)));
 }
 
 class gateway {
@@ -241,7 +240,7 @@ TEST_F(watched, leaves_its_last_figures_at_a_gateway) {
   const gateway g(free_port(), dir_.path());
   ASSERT_TRUE(g.answers());
   const ended e = run(dir_.path(), on(redis.target(), {"--push", g.url()}, "2s"));
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.err, IsEmpty());
   const scrape page = g.page();
   expect_agreement(page, read_json(only_folder(out()) / "run.json"));
@@ -253,7 +252,7 @@ TEST_F(watched, leaves_its_last_figures_at_a_gateway) {
   }
 
   const ended next = run(dir_.path(), on("memory:", {"--push", g.url()}, "300ms"));
-  EXPECT_THAT(next.status, AnyOf(0, 3)) << next.err;
+  EXPECT_TRUE(passed_or_noisy(next));
   const scrape after = g.page();
   EXPECT_THAT(after.all("lockmark_tries_total", {{"backend", "redis"}}), IsEmpty());
   EXPECT_TRUE(is_over(after));
@@ -283,7 +282,7 @@ TEST_F(watched, does_not_wait_for_a_silent_gateway) {
   const taken_port silent(true);
   const std::string url = fmt::format("http://127.0.0.1:{}", silent.number());
   const ended e = run(dir_.path(), on("memory:", {"--push", url}, "3s"), 20s);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_EQ(count_of(e.err, "cannot push metrics"), 1) << e.err;
   EXPECT_LT(read_json(only_folder(out()) / "run.json")["run"]["window_s"], 4.5);
 }
@@ -293,7 +292,7 @@ TEST_F(watched, shows_why_a_gateway_refuses) {
   const gateway g(free_port(), dir_.path());
   ASSERT_TRUE(g.answers());
   const ended e = run(dir_.path(), on("memory:", {"--push", g.url() + "/elsewhere"}, "300ms"));
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.err, ContainsRegex("cannot push metrics to .*: HTTP status 404"));
 }
 
@@ -355,7 +354,7 @@ TEST_F(watched, is_a_table_row_by_row) {
     EXPECT_LE(rows.size(), 1u);
     for (const reading& s : rows) seen.insert(s.labels.at("lock"));
   }
-  EXPECT_THAT(p.wait(10s).status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(p.wait(10s)));
   EXPECT_THAT(seen, AllOf(testing::Contains("memory/lock"), testing::Contains("memory/try_lock")));
 }
 

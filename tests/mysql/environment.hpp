@@ -93,7 +93,7 @@ struct environment : testing::Test {
   json expect_clean_run(std::string_view lock, const arguments& settings = {}) const {
     const cli::ended e = cli::run(dir.path(), run_command(lock, settings));
     SCOPED_TRACE(e.out + e.err);
-    EXPECT_THAT(e.status, AnyOf(0, 3));
+    EXPECT_TRUE(passed_or_noisy(e));
     json r = result();
     EXPECT_EQ(r["run"]["status"], "complete");
     EXPECT_EQ(r["verdict"]["violations"], 0);

@@ -16,7 +16,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::Each;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -175,10 +174,10 @@ void PrintTo(const going_on& g, std::ostream* out) {
 class killed_connections : public mysql_run, public testing::WithParamInterface<going_on> {};
 
 TEST_P(killed_connections, come_back) {
-  const auto p = start(GetParam().lines, "4s");
+  const auto p = start(GetParam().lines, "15s");  // well beyond the expiry of a stranded row
   for (int n = 0; n < 3; ++n) as_root(fmt::format("KILL USER '{}'@'127.0.0.1'", name_));
   const ended e = p->wait(far_from_a_minute);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_EQ(told()["run"]["status"], "complete");
   EXPECT_EQ(told()["verdict"]["violations"], 0);
   EXPECT_GT(told()["cost_per_acquire"]["reconnects"].get<int>(), 0);

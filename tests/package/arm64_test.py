@@ -15,6 +15,9 @@ import time
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
+
 PACKAGES = Path(sys.argv[1]).resolve()
 PYTHON_ROOT = Path(sys.argv[2]).resolve()
 PYTHON = PYTHON_ROOT / "usr/bin/python3"
@@ -52,13 +55,14 @@ class Packages(unittest.TestCase):
         cls.system = cls.folder / "deb/usr"
         (cls.folder / "job.yaml").write_text(JOB)
 
-    def run_job(self, prefix, *arguments, statuses=(0, 3)):
-        """Returns run.json. Status 3 is expected, because an emulated load generator is slow."""
+    def run_job(self, prefix, *arguments, status=0):
+        """Returns run.json. The delays of an emulated load generator count as host noise."""
         out = tempfile.mkdtemp(dir=self.folder)
         command = [prefix / "bin/lockmark", "run", "job.yaml", "--out", out, *arguments]
         done = subprocess.run(command, cwd=self.folder, env=dict(os.environ, XDG_RUNTIME_DIR=out),
                               text=True, timeout=600, capture_output=True, check=False)
-        self.assertIn(done.returncode, statuses, done.stdout + done.stderr)
+        actual = done.returncode if host_noise.failure(done.returncode, out) else 0
+        self.assertEqual(actual, status, done.stdout + done.stderr)
         (file,) = Path(out).glob("**/run.json")
         return json.loads(file.read_text())
 
@@ -74,7 +78,7 @@ class Packages(unittest.TestCase):
 
     def test_a_broken_lock_is_caught(self):
         self.run_job(self.portable, "--on", "local:redis", "--lock", "redis/lua", "--set",
-                     "lease=20ms", "--set", "hold=100ms", statuses=(1,))
+                     "lease=20ms", "--set", "hold=100ms", status=1)
 
     def test_workers_in_other_processes(self):
         self.assert_lock_held(self.run_job(self.portable, "--on", "local:redis", "--set",

@@ -22,7 +22,7 @@ inline ended run_clock_fault(const std::filesystem::path& prefix,
 inline void expect_clock_fault_works(const std::filesystem::path& prefix,
                                      const std::filesystem::path& where) {
   const ended e = run_clock_fault(prefix, where);
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out, testing::HasSubstr("the clock of server 3 jumped"));
 }
 

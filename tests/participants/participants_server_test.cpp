@@ -17,7 +17,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using run::phase;
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
@@ -71,7 +70,7 @@ struct holder_once {
 
 TEST_F(participants_on_redis, give_whole_figures) {
   const ended e = program(contended("1s"), dir_.path()).wait(30s);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   const auto told = read_json(only_folder(dir_ / "runs") / "run.json");
   EXPECT_EQ(told["run"]["status"], "complete");
   EXPECT_EQ(told["harness"]["participants"], 4);
@@ -223,7 +222,7 @@ TEST_F(participants_on_redis, a_death_stands_in_the_folder_and_the_report) {
   ASSERT_THAT(all, SizeIs(4));
   kill(all[0], SIGKILL);
   const ended e = p.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;  // part of the load was not delivered
   EXPECT_THAT(e.out, HasSubstr("was killed by signal 9"));
   const auto told = read_json(only_folder(dir_ / "runs") / "run.json");
   EXPECT_EQ(told["run"]["status"], "complete");

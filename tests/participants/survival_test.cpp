@@ -17,7 +17,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
@@ -151,7 +150,7 @@ TEST_F(survival, of_a_history_whose_writers_are_killed) {
   kill(writers[0], SIGKILL);
   kill(writers[3], SIGKILL);
   const ended e = p.wait(30s);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;  // part of the load was not delivered
   const auto r = told();
   EXPECT_EQ(r["run"]["status"], "complete");
   EXPECT_EQ(r["verdict"]["untested"]["id"], "untested_own_keys");

@@ -129,7 +129,7 @@ ended postgres_environment::doctor(const std::string& target, const std::string&
 }
 
 void postgres_environment::expect_success(const ended& result) {
-  ASSERT_THAT(result.status, testing::AnyOf(0, 3)) << result.err;
+  ASSERT_TRUE(passed_or_noisy(result));
   const auto report = nlohmann::json::parse(result.out);
   EXPECT_EQ(report.at("run").at("complete"), true) << result.err;
   EXPECT_EQ(report.at("verdict").at("violations"), 0);

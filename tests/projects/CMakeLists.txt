@@ -1,4 +1,3 @@
 foreach(language IN ITEMS python java go node)
-  end_to_end_test(${language}_project_test SOURCES project_test.cpp LABELS interop LONG
-    DEFINES PROJECT_TEST="tests/projects/${language}_project_test.py")
+  python_test(${language}_project_test ${language}_project_test.py LABELS interop LONG)
 endforeach()

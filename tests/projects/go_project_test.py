@@ -107,8 +107,7 @@ class GoProject(ProjectCase):
     def run_on_agents(self, adapter):
         # An agent in its own mount namespace gets a copy of the sources, as on another machine.
         wrapper = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else [])]
-        if self.command(*wrapper, "true", status=None).returncode != 0:
-            self.skipTest("agents with their own files need mount namespaces")
+        self.command(*wrapper, "true")
         agent = shlex.join([*wrapper, str(self.binary), "agent"])
         agents = ("--agents", "2", "--launch", f"{agent} & {agent}; wait")
         self.fingerprint(adapter, *agents, "--set", "load.instances=2")

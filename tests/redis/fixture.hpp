@@ -84,7 +84,7 @@ class redis_environment : public testing::Test {
 
   // The result of a run that completed and held. On a busy machine it may be INVALID.
   static json result_of(const ended& e) {
-    EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+    EXPECT_TRUE(passed_or_noisy(e));
     EXPECT_THAT(e.out + e.err, Not(HasSubstr("lockmark clean")));
     json result = json::parse(e.out);
     EXPECT_EQ(result["run"]["complete"], true) << e.err;

@@ -57,7 +57,7 @@ TEST_F(restricted_redis, table_completes_under_one_prefix) {
       execute(with_settings({"table", "--on", target, "--repeats", "1", "--scenarios", "contended",
                              "--out", (dir_ / "table").string()},
                             "prefix=app: floor=0s warmup=0s stop.duration=0s stop.samples=10"));
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out, HasSubstr("redisson"));
   EXPECT_THAT(e.out + e.err, Not(HasSubstr("NOPERM")));
   EXPECT_EQ(redis(port, "DBSIZE"), "0\n");

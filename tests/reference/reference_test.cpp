@@ -202,7 +202,7 @@ TEST(reference, lists_every_file_of_a_run_folder) {
   const ended e =
       run(dir.path(), {"run", "contended", "--on", "memory:", "--duration", "100ms", "--set",
                        "warmup=0s", "--set", "floor=0s", "--history", "--out", dir / "runs"});
-  ASSERT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
+  ASSERT_TRUE(passed_or_noisy(e));
   name_set files{"adapter.log"};  // only for external clients; see audit_cli_test
   for (const auto& file : fs::directory_iterator(only_folder(dir / "runs"))) {
     files.insert(file.path().filename());

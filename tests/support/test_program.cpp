@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <fstream>
 #include <stdexcept>
 
 #include "deploy/local/process.hpp"
@@ -61,6 +62,9 @@ scratch::~scratch() {
 
 program::program(const std::vector<std::string>& argv, const fs::path& where)
     : out_(fresh(where, "stdout")), err_(fresh(where, "stderr")) {
+  std::ofstream(out_).close();
+  fs::permissions(out_, fs::perms::owner_read | fs::perms::owner_write);
+  started_ = fs::last_write_time(out_);
   std::vector<std::string> words = argv;
   std::vector<std::string> variables = environment_in(where);
   posix_spawn_file_actions_t files;
@@ -114,6 +118,27 @@ bool program::says(std::string_view text, int times) const {
 }
 
 ended program::wait(duration limit) {
+  ended e = reap(limit);
+  if (e.status != 3) return e;
+  // The results may be gone by the time a test looks at the status.
+  const scratch dir;
+  const std::chrono::duration<double> since =
+      std::chrono::file_clock::to_sys(started_).time_since_epoch();
+  const ended judged = program({"/usr/bin/env", "python3", "-B", HOST_NOISE_SCRIPT,
+                                out_.parent_path(), fmt::to_string(since.count())},
+                               dir.path())
+                           .reap(run_limit);
+  if (judged.status != 0) e.other_cause = "host_noise.py: " + judged.err;
+  return e;
+}
+
+testing::AssertionResult passed_or_noisy(const ended& e) {
+  if (e.status == 0 || (e.status == 3 && e.other_cause.empty())) return testing::AssertionSuccess();
+  return testing::AssertionFailure() << "exit status " << e.status << '\n'
+                                     << e.other_cause << e.out << e.err;
+}
+
+ended program::reap(duration limit) {
   const bool in_time = local::wait_until_ended(pid_, limit);
   EXPECT_TRUE(in_time) << "still running after its deadline; it said: " << err();
   if (!in_time) kill(pid_, SIGKILL);

@@ -2,6 +2,7 @@
 // directory. It knows no server.
 #pragma once
 
+#include <gtest/gtest.h>
 #include <sys/types.h>
 
 #include <filesystem>
@@ -37,7 +38,12 @@ struct ended {
   int status = -1;
   std::string out;
   std::string err;
+  std::string other_cause{};  // of status 3; empty if it is due to host noise
 };
+
+// Accepts status 0, and status 3 if the results that the program saved below its folder show that
+// only host noise caused it. See host_noise.py.
+testing::AssertionResult passed_or_noisy(const ended& e);
 
 // A child process with its output in files, so that it never blocks on a reader. It runs in its own
 // process group and is killed with the object.
@@ -61,6 +67,9 @@ class program {
   ended wait(duration limit);
 
  private:
+  ended reap(duration limit);
+
+  std::filesystem::file_time_type started_;
   std::filesystem::path out_;
   std::filesystem::path err_;
   pid_t pid_ = -1;

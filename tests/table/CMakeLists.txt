@@ -1,2 +1,3 @@
-end_to_end_test(table_cli_test SOURCES cli_formats_test.cpp cli_table_test.cpp LABELS server)
-end_to_end_test(table_page_test SOURCES page_test.cpp LABELS extended)
+end_to_end_test(table_cli_test SOURCES cli_table_test.cpp LABELS server)
+python_test(table_formats_test formats_test.py SameNumbers SweepVerdicts Failures LABELS server)
+python_test(table_page_test formats_test.py Page LABELS extended)

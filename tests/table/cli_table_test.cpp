@@ -12,7 +12,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-using testing::AnyOf;
 using testing::HasSubstr;
 
 void say(json& verdict, const char* id, const char* value) {
@@ -68,7 +67,7 @@ TEST_F(tables, are_made_in_turns_and_gone_on_with) {
     return short_table("memory/*lock", repeats, where);
   };
   const ended first = two_locks("3", "--out");
-  EXPECT_THAT(first.status, AnyOf(0, 3)) << first.err;
+  EXPECT_TRUE(passed_or_noisy(first));
   const json rows = json::parse(first.out, nullptr, false);
   ASSERT_EQ(rows.size(), 2u) << first.out;
   for (const auto& row : rows) {
@@ -82,7 +81,7 @@ TEST_F(tables, are_made_in_turns_and_gone_on_with) {
   for (std::size_t i = 0; i < measured.size(); ++i) EXPECT_EQ(measured[i].at("repetition"), i / 2);
 
   const ended resumed = two_locks("4", "--resume");
-  EXPECT_THAT(resumed.status, AnyOf(0, 3)) << resumed.err;
+  EXPECT_TRUE(passed_or_noisy(resumed));
   const json more = json::parse(resumed.out, nullptr, false);
   ASSERT_EQ(more.size(), 2u) << resumed.out;
   for (const auto& row : more) EXPECT_EQ(row.at("runs").size(), 4u);
@@ -91,12 +90,12 @@ TEST_F(tables, are_made_in_turns_and_gone_on_with) {
   EXPECT_EQ(after[5], measured[5]);
 
   fs::remove_all(out() / after[0].at("run").get<std::string>());
-  EXPECT_THAT(two_locks("4", "--resume").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(two_locks("4", "--resume")));
   EXPECT_EQ(runs_made().size(), 9u);
 }
 
 TEST_F(tables, are_not_gone_on_with_otherwise) {
-  EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--out")));
   for (const auto& [name, value] : {std::pair{"--set", "hold=1ms"}, {"--hold", "1ms"}}) {
     const ended other = table({"--resume", out().string(), name, value});
     EXPECT_EQ(other.status, 2);
@@ -111,15 +110,15 @@ TEST_F(tables, are_not_gone_on_with_otherwise) {
 // On request, and the row is then that of the later run.
 TEST_F(tables, make_again_what_the_hypervisor_disturbed) {
   const auto again = [this] { return short_table("memory/lock", "1", "--resume", {"--again"}); };
-  EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--out")));
   change_last_verdict([](json& verdict) { say(verdict, "busy_worker", "81"); });
-  EXPECT_THAT(again().status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(again()));
   EXPECT_EQ(runs_made().size(), 1u) << "that was not the hypervisor";
 
   change_last_verdict(say_that_the_hypervisor_took);
-  EXPECT_THAT(short_table("memory/lock", "1", "--resume").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--resume")));
   EXPECT_EQ(runs_made().size(), 1u) << "nobody asked";
-  EXPECT_THAT(again().status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(again()));
   ASSERT_EQ(runs_made().size(), 2u);
 
   const ended resumed = short_table("memory/lock", "1", "--resume");
@@ -129,18 +128,18 @@ TEST_F(tables, make_again_what_the_hypervisor_disturbed) {
 }
 
 TEST_F(tables, repeat_a_run_that_other_programs_disturbed) {
-  EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--out")));
   change_last_verdict([](json& verdict) {
     say(verdict, "starved", "1.5");
     verdict["messages"][0]["values"].push_back("3");
   });
-  EXPECT_THAT(short_table("memory/lock", "1", "--resume", {"--again"}).status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--resume", {"--again"})));
   EXPECT_EQ(runs_made().size(), 2u);
 }
 
 // However little of the machine there was: a second holder is a second holder.
 TEST_F(tables, keep_a_run_that_shows_a_violation) {
-  EXPECT_THAT(short_table("memory/lock", "1", "--out").status, AnyOf(0, 3));
+  EXPECT_TRUE(passed_or_noisy(short_table("memory/lock", "1", "--out")));
   change_last_verdict([](json& verdict) {
     say_that_the_hypervisor_took(verdict);
     verdict["violations"] = 3;

@@ -10,6 +10,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+import host_noise
+
 BINARY = sys.argv[1]
 SHORT = [word for setting in ("warmup=0s", "floor=0s", "stop.duration=100ms", "stop.at_most=20s")
          for word in ("--set", setting)]
@@ -54,7 +57,7 @@ class SameNumbers(TableTest):
         """Returns the cells that people see, and the rows that programs read."""
         done = self.table("--on", "memory:", "--locks", "memory/lock", "memory/try_lock",
                           *arguments)
-        self.assertIn(done.returncode, (0, 3), done.stderr)
+        host_noise.assert_passed_or_noisy(done, self.directory)
         shown = terminal_rows(done.stdout)
         self.assertEqual(without_blanks(markdown_rows(self.read("table.md"))), shown)
         self.assertEqual(without_blanks(html_rows(self.read("report.html"))), shown)
@@ -152,7 +155,7 @@ class Page(TableTest):
         for layout in ([], ["--sweep", "clients=2,4"], ["--scenarios", "contended"]):
             done = self.table("--on", "memory:", "--locks", "memory/lock", "memory/optimistic",
                               "--hold", "200us", "--repeats", "2", *layout)
-            self.assertIn(done.returncode, (0, 3), done.stderr)
+            host_noise.assert_passed_or_noisy(done, self.directory)
             seen = subprocess.run([sys.executable, browser, "--views", "wide-light,narrow-light",
                                    self.directory / "out/report.html"],
                                   capture_output=True, check=True)

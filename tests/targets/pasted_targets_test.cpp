@@ -56,7 +56,7 @@ class pasted_targets : public testing::Test {
 
   ended expect_grants(const std::string& form) {
     ended result = load({"run", "contended", "--on", filled(form)});
-    EXPECT_THAT(result.status, testing::AnyOf(0, 3)) << form << '\n' << result.err;
+    EXPECT_TRUE(passed_or_noisy(result)) << form;
     if (result.status != 2) {
       EXPECT_GT(read_json(only_folder(out_) / "run.json").at("counts").at("granted"), 0) << form;
     }
@@ -149,7 +149,7 @@ TEST_F(pasted_targets, every_command_takes_them) {
   for (const words& source : {words{"--on", target}, words{"--targets", file}}) {
     const ended result =
         load({"table", source[0], source[1], "--locks", "redis/lua", "--scenarios", "contended"});
-    EXPECT_THAT(result.status, testing::AnyOf(0, 3)) << result.err;
+    EXPECT_TRUE(passed_or_noisy(result));
     EXPECT_THAT(files_with(out_, url), Not(testing::IsEmpty()));
   }
   setenv("LOCKMARK_TARGET", target.c_str(), 1);

@@ -26,7 +26,7 @@ class server_settings : public testing::Test {
 TEST_F(server_settings, are_applied_and_recorded) {
   const ended result =
       load({"run", "one_client", "--on", "local:redis?appendonly=yes&appendfsync=always"});
-  ASSERT_THAT(result.status, testing::AnyOf(0, 3)) << result.err;
+  ASSERT_TRUE(passed_or_noisy(result));
   EXPECT_THAT(result.out, HasSubstr("appendfsync=always"));
   const nlohmann::json saved = read_json(only_folder(dir_ / "out") / "run.json");
   EXPECT_EQ(saved.at("run").at("topology"), "redis?appendfsync=always&appendonly=yes");
@@ -38,7 +38,7 @@ TEST_F(server_settings, are_applied_and_recorded) {
 TEST_F(server_settings, make_separate_rows_of_a_table) {
   const ended result = load({"table", "--on", "local:redis", "--on", "local:redis?appendonly=yes",
                              "--locks", "redis/lua", "--scenarios", "one_client", "--repeat", "1"});
-  ASSERT_THAT(result.status, testing::AnyOf(0, 3)) << result.err;
+  ASSERT_TRUE(passed_or_noisy(result));
   EXPECT_THAT(read_text(dir_ / "out/table.csv"),
               testing::AllOf(HasSubstr(",redis,"), HasSubstr(",redis?appendonly=yes,"),
                              HasSubstr(",none,"), HasSubstr(",all but 1 s,")));

@@ -103,7 +103,8 @@ class Quick(Measuring):
         self.assertEqual(waits["refused_metrics"], "")
         self.assertLess(int(refuses["granted_p50_ns"]), int(waits["granted_p50_ns"]))
         self.assertRegex(done.text, r"Grants only, redis/lua: p50 (<= )?\d")
-        self.assertNotRegex(done.text, r"Lowest p\d+[^.]*redis/lua")
+        self.assertNotRegex(done.text, r"(Lowest p\d+|Highest TPS)[^.]*redis/lua")
+        self.assertIn("A lock that refused most attempts beats no lock that waited", done.text)
 
     def test_each_failure_of_a_mix_has_its_own_time(self):
         (self.path / "mix.yaml").write_text(MIX)
@@ -152,6 +153,13 @@ class Extended(Measuring):
     def test_agents_report_refusals(self):
         self.check_refusals("--on", "local:redis", "--agents", "2",
                             "--launch", f"{LOCKMARK} agent & {LOCKMARK} agent; wait")
+
+    def test_capacity_plans_no_queue_for_clients_that_give_up_at_once(self):
+        for retry in ("none", "fixed(20s)"):  # only the calibration can reveal the second
+            done = self.call("capacity", *REFUSING, "--on", "local:redis", "--slo", "p50<200ms",
+                             "--set", f"retry={retry}", "--want", "20/s", "--budget", "25s")
+            self.assertIn("All of them are refused", done.text)
+            self.assertNotIn("no key needs to be split", done.text)
 
     def test_refusing_quickly_wins_no_gate(self):
         done = self.call("gate", *REFUSING, "--on", "memory:", "--baseline", "lock=memory/lock",

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -57,6 +58,8 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
   if (!job.faults.empty()) return std::nullopt;
   // Where no client meets another, nothing can be let through wrongly.
   if (job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1) return {};
+  // Still a large key space, but one whose rows load quickly.
+  job.keys.keys = std::min<decltype(job.keys.keys)>(job.keys.keys, small_key_space + 1);
   if (job.workload == "auto") job.workload = known.natural_workload(base, job);
   const workload_kind& workload = known.workload(job.workload);
   try {
@@ -71,7 +74,8 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
     faulty::faults wrong;
     wrong.two_holders = wrong.lost_updates = every;
     wrong.on_wrong_grant = [&](const faulty::wrong_grant& g) { injected.add(g); };
-    const auto behind = faulty::wrap(lock.make({target, names_of(job, id), options}),
+    const names run_names = names_of(job, id);
+    const auto behind = faulty::wrap(lock.make({target, run_names, options}),
                                      job.keys.count(job.clients_in_all()), wrong, holders);
     run::setup s{.job = job,
                  .lock = lock,
@@ -81,6 +85,8 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
                  .run_id = id,
                  .target = "the test's",
                  .topology = "the test's"};
+    s.keys = run_names.keys;
+    s.needs_rows = lock.needs_rows != nullptr && lock.needs_rows(options);
     run::result result = run::run_job(s, real_clock{});
     return played{std::move(result), injected.all()};
   } catch (const usage_error&) {
@@ -123,6 +129,13 @@ bool judge(const played& p, const std::string& job) {
   EXPECT_LE(chances, 1.1 * static_cast<double>((injected + 1) * every) + 5);
   if (p.result.found.overlaps.size() >= 10'000) return false;  // no more are kept
   if (p.result.untested() || wrong < 5) return false;
+  if (p.result.job.has_steps() && p.result.success_rate() != 1.0) {
+    // The holds of a failed attempt give no chances, so only a random part of the wrong grants
+    // falls on one. The tolerance is three standard deviations.
+    const double expected = std::min(chances / every, static_cast<double>(wrong));
+    EXPECT_GE(static_cast<double>(found), (0.95 * expected) - (3 * std::sqrt(expected)));
+    return false;
+  }
   EXPECT_GE(static_cast<double>(found), 0.95 * static_cast<double>(wrong) - 1);
   EXPECT_GT(p.result.violations(), 0U);
   return true;

@@ -10,7 +10,6 @@
 namespace lockmark::cli {
 namespace {
 
-using testing::AnyOf;
 using testing::HasSubstr;
 using testing::Not;
 
@@ -65,7 +64,7 @@ TEST_F(validity_cli, a_lost_agent_cannot_make_a_limit_pass) {
 TEST_F(validity_cli, an_open_loop_gets_the_clients_that_its_rate_needs) {
   const ended e = finished({"run", "many_keys", "--on", "memory:", "--rate", "20000/s", "--hold",
                             "30ms", "--duration", "2s"});
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.err, HasSubstr("lockmark: using "));
   const auto r = result();
   EXPECT_GT(r["run"]["instances"].get<int>() * r["run"]["clients_per_instance"].get<int>(), 600);

@@ -1,6 +1,7 @@
 // lockmark leaves no nodes behind, removes only its own, and stays within quotas.
 #include <csignal>
 
+#include "deploy/local/ask.hpp"
 #include "tests/zookeeper/test_server.hpp"
 
 namespace lockmark::zookeeper {
@@ -49,7 +50,12 @@ TEST(cleanup, clean_keeps_a_paused_run_and_removes_its_containers_once_it_is_kil
   EXPECT_THAT(run_clean(url, {"--yes"}).out, HasSubstr("in progress"));
   run.signal(SIGKILL);
   run.wait(std::chrono::seconds(30));
-  EXPECT_GT(open_server().node_count(), before + 1000);
+  // The nodes of clients that held a lock would be counted until their sessions expire.
+  const int containers = 3 + 1000;  // /killed/lockmark/RUN, and its keys
+  const auto has_only_containers = [&] {
+    return open_server().node_count() == before + containers;
+  };
+  ASSERT_TRUE(local::eventually(has_only_containers, cli::run_limit)) << open_server().node_count();
   const cli::ended cleaned = run_clean(url, {"--yes"});
   EXPECT_EQ(cleaned.status, 0) << cleaned.err;
   EXPECT_THAT(cleaned.out, HasSubstr("1000 nodes under /killed/lockmark/"));

@@ -121,7 +121,7 @@ TEST(connection, session_bound_locks_continue_after_brief_cuts) {
   }
   for (auto& [lock, pending] : runs) {
     const command_result run = pending.get();
-    ASSERT_THAT(run.status, testing::AnyOf(0, 3)) << lock << run.err;
+    ASSERT_TRUE(passed_or_noisy(run)) << lock;
     EXPECT_GT(run.json.at("cost_per_acquire").at("reconnects"), 0) << lock;
     EXPECT_LT(run.json.at("longest_gap").at("length_ns"), 4e9) << lock;
   }

@@ -150,7 +150,7 @@ std::string checks_with(const command_result& doctor, std::string_view status) {
 }
 
 void expect_success(const command_result& run) {
-  ASSERT_THAT(run.status, testing::AnyOf(0, 3)) << run.err;
+  ASSERT_TRUE(passed_or_noisy(run));
   EXPECT_EQ(run.json.at("run").at("status"), "complete");
   EXPECT_EQ(run.json.at("verdict").at("violations"), 0);
   EXPECT_GT(run.json.at("counts").at("granted"), 0);

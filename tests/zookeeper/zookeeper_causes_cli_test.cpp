@@ -22,7 +22,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::AnyOf;
 using testing::Each;
 using testing::IsEmpty;
 using testing::Not;
@@ -158,7 +157,7 @@ struct meddled : public testing::TestWithParam<const char*> {
 
   void expect_went_on(program& p) {
     const ended e = p.wait(run_limit);
-    EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+    EXPECT_TRUE(passed_or_noisy(e));
     EXPECT_EQ(told()["run"]["status"], "complete");
     EXPECT_EQ(told()["verdict"]["violations"], 0);
     std::vector<std::string> parts;
