@@ -24,7 +24,7 @@ endif()
 set(LOCKMARK_MYSQL_CLIENT mariadb CACHE STRING "The client library of mysql/*: mariadb or mysql")
 option(LOCKMARK_AGENTS "Support load generation from other machines (needs gRPC)" ON)
 option(LOCKMARK_BUILD_TESTS "Build the tests and benchmarks (needs GoogleTest and Benchmark)" ON)
-option(LOCKMARK_WERROR "Treat compiler warnings as errors" ON)
+option(LOCKMARK_WERROR "Treat compiler warnings as errors" OFF)
 
 include(deploy/package/dependencies.cmake OPTIONAL)
 find_package(Threads REQUIRED)

@@ -13,8 +13,17 @@ target_compile_options(lm_flags INTERFACE -Wno-mismatched-new-delete)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   target_compile_options(lm_flags INTERFACE -fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
+# By default, g++ collects garbage from 128 MiB on, which takes up to a tenth of its time here.
+cmake_host_system_information(RESULT lm_memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT lm_cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR lm_ample_memory_mib "${lm_cores} * 3072")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND lm_memory_mib GREATER lm_ample_memory_mib)
+  target_compile_options(lm_flags INTERFACE --param=ggc-min-heapsize=786432)
+endif()
 # A precompiled header is valid only for targets that have the same definitions.
 target_link_libraries(lm_flags INTERFACE fmt::fmt)
+
+set(LOCKMARK_DEBUG_LEVEL O0 CACHE STRING "The optimization level of libraries in a Debug build")
 
 set(lm_library_headers
   <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <filesystem> <fstream>
@@ -66,8 +75,13 @@ function(lockmark_library name)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
     target_compile_options(${name} PRIVATE -${arg_OPTIMIZE})
     share_headers(${name} library -${arg_OPTIMIZE})
-  elseif(arg_ALSO_IN_DEBUG)
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Debug>:-O1>)
+  elseif(CMAKE_BUILD_TYPE STREQUAL Debug)
+    set(level -${LOCKMARK_DEBUG_LEVEL})
+    if(arg_ALSO_IN_DEBUG)
+      set(level -O1)
+    endif()
+    target_compile_options(${name} PRIVATE ${level})
+    share_headers(${name} library ${level})
   endif()
 endfunction()
 

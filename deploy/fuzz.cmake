@@ -17,9 +17,9 @@ set(lm_fuzzers ${CMAKE_BINARY_DIR}/fuzzers)
 file(REMOVE_RECURSE ${lm_fuzzers})
 
 # lockmark_fuzz(NAME SOURCES... [FUZZES libs...] [USES libs...] [SEEDS files...] [LONGEST bytes]): one
-# fuzzer, which is named as its main source is. Its sources and FUZZES are optimised, and libFuzzer
-# sees where an input leads in them; in USES only in the preset fuzz, because of what that would cost
-# tests. Lines of NAME.seeds, where it exists, and whole files of SEEDS are what it starts with.
+# fuzzer, which is named as its main source is. libFuzzer sees the coverage of its sources and of
+# FUZZES. It sees that of USES only in the preset fuzz, because it would slow down the tests.
+# Lines of NAME.seeds, where it exists, and whole files of SEEDS are what it starts with.
 function(lockmark_fuzz name)
   if(NOT LOCKMARK_FUZZ)
     return()
@@ -28,8 +28,11 @@ function(lockmark_fuzz name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE lm_flags ${arg_FUZZES} ${arg_USES})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+  share_headers(${name} library -${LOCKMARK_DEBUG_LEVEL})
   foreach(target IN LISTS name arg_FUZZES)
-    target_compile_options(${target} PRIVATE -O1 -fsanitize=fuzzer-no-link)
+    # What -fsanitize=fuzzer-no-link adds, in a form that keeps the precompiled headers valid.
+    target_compile_options(${target} PRIVATE
+      -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table)
   endforeach()
   if(NOT arg_LONGEST)
     set(arg_LONGEST 512)
@@ -44,4 +47,7 @@ function(lockmark_fuzz name)
     endif()
   endforeach()
   file(WRITE ${lm_fuzzers}/${name} "${arg_LONGEST}\n${seeds}")
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
+    OUTPUT_VARIABLE folder)
+  file(WRITE ${lm_folders}/${name} "${folder}")
 endfunction()

@@ -78,6 +78,12 @@ download_megabytes() {
     awk '/^\x27/ { sum += $3 } END { if (sum > 0) printf "%.0f\n", sum / 1e6 + 0.5 }' || true
 }
 
+update_package_lists() {
+  local sudo=()
+  if [ "$(id -u)" -ne 0 ] && command -v sudo >/dev/null; then sudo=(sudo); fi
+  "${sudo[@]}" apt-get -qq update
+}
+
 # install_packages NAME...: installs them, as root or by sudo. apt's output is shown if it fails.
 install_packages() {
   local sudo=() log
@@ -113,7 +119,8 @@ install_without_services() {
     printf '#!/bin/sh\nexit 101\n' | "${sudo[@]}" tee "$policy" >/dev/null || return 1
     "${sudo[@]}" chmod 755 "$policy" || return 1
   fi
-  "${apt[@]}" install --yes --no-install-recommends "$@" || return 1
+  # MariaDB's packages conflict with MySQL's, which apt would otherwise remove without asking.
+  "${apt[@]}" install --yes --no-remove --no-install-recommends "$@" || return 1
   # Nor at the next boot, where systemd is the one that boots. Only for what was installed just now.
   local service
   for service in redis-server etcd postgresql pgbouncer prometheus prometheus-pushgateway \
@@ -153,11 +160,12 @@ quietly() {
 # configure PRESET [OPTION...]: ccache is used where it is, but it cannot do without a home
 # directory.
 configure() {
-  local preset=$1 launcher=
+  local preset=$1 launcher=$PWD/deploy/keep-warnings
   shift
-  if [ -n "${HOME:-}" ] && command -v ccache >/dev/null; then launcher=ccache; fi
+  if [ -n "${HOME:-}" ] && command -v ccache >/dev/null; then launcher+=';ccache'; fi
   quietly "build/logs/configure-$preset" cmake --preset "$preset" \
-    "-DCMAKE_CXX_COMPILER_LAUNCHER=$launcher" -DLOCKMARK_UNITY=50 "$@"
+    "-DCMAKE_C_COMPILER_LAUNCHER=$launcher" "-DCMAKE_CXX_COMPILER_LAUNCHER=$launcher" \
+    -DLOCKMARK_UNITY=50 -DLOCKMARK_WERROR=OFF "$@"
 }
 
 # build PRESET [TARGET...]: without a target, everything.

@@ -20,7 +20,7 @@ build_arm64_unit_tests() {
   echo "== building unit tests in build/arm64"
   # shellcheck disable=SC2016  # expanded by the inner shell
   local call=(in_cross_root bash -c '. deploy/shell.sh; "$@"' bash)
-  "${call[@]}" configure arm64 --fresh -DLOCKMARK_BUILD_TESTS=ON -DLOCKMARK_WERROR=OFF || return 1
+  "${call[@]}" configure arm64 --fresh -DLOCKMARK_BUILD_TESTS=ON || return 1
   mapfile -t names < <(programs arm64 unit)
   "${call[@]}" build arm64 "${names[@]}"
 }

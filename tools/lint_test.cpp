@@ -22,15 +22,15 @@ class lint : public testing::Test {
     fs::create_directories(root_ / "dashboards/source");
     fs::create_directory_symlink(fs::absolute("build/linters"), root_ / "build/linters");
     for (const char* name :
-         {"tools/lint", "tools/linting", ".clang-format", ".clang-tidy", ".gitignore",
-          "CMakePresets.json", "dashboards/source/requirements.txt"}) {
+         {"tools/lint", "tools/linting", "tools/share.py", ".clang-format", ".clang-tidy",
+          ".gitignore", "CMakePresets.json", "dashboards/source/requirements.txt"}) {
       fs::copy(name, root_ / name);
     }
     write("CMakeLists.txt",
           "cmake_minimum_required(VERSION 3.25)\nproject(sample CXX)\n"
           "set(CMAKE_EXPORT_COMPILE_COMMANDS ON)\nadd_library(sample code.cpp)\n");
     write("old.sh", "#!/bin/sh\nrm $1\n");
-    shell("ls -d old.sh tools/lint tools/linting/* > tools/linting/exempt.txt");
+    shell("ls -d old.sh tools/lint tools/*.py tools/linting/* > tools/linting/exempt.txt");
   }
 
   void write(const std::string& name, const std::string& text) const {

@@ -5,6 +5,8 @@
 passed=0
 failed=0
 area=
+share=
+left_out= # names of programs, one per line
 ctest_launcher=()
 background_job=
 scratch=$(mktemp -d)
@@ -23,7 +25,7 @@ record_failure() {
 
 # configure_for PRESET: sanitizer builds use clang, which is faster there and provides libFuzzer.
 configure_for() {
-  local options=(-DLOCKMARK_BUILD_TESTS=ON -DLOCKMARK_WERROR=ON)
+  local options=(-DLOCKMARK_BUILD_TESTS=ON)
   case "$1" in
     dev) configure_with_clang dev -DLOCKMARK_FUZZ=ON "${options[@]}" ;;
     tsan | fuzz) configure_with_clang "$1" "${options[@]}" ;;
@@ -43,6 +45,19 @@ configure_with_mysql_client() {
 --disable-new-dtags,--allow-shlib-undefined"
 }
 
+# in_share PRESET: reads names of tests or fuzzers, and prints those that the commit $share chooses.
+in_share() {
+  local name
+  while read -r name; do
+    echo "$name $(<"build/$1/folders/$name")"
+  done | tools/share.py "$share"
+}
+
+# is_shared PRESET: whether only a share of its programs runs.
+is_shared() {
+  [ -n "$share" ] && [[ $1 == dev || $1 == tsan ]]
+}
+
 # ctest_for PRESET LABELS OPTION...: runs ctest on the programs in $area that have one of LABELS.
 ctest_for() {
   "${ctest_launcher[@]}" ctest --test-dir "build/$1" -L "^($2)\$" -L "/${area:+$area/}" "${@:3}" \
@@ -51,7 +66,30 @@ ctest_for() {
 
 # programs PRESET LABELS
 programs() {
-  ctest_for "$1" "$2" -N | sed -n 's/^ *Test *#[0-9]*: *//p'
+  ctest_for "$1" "$2" -N | sed -n 's/^ *Test *#[0-9]*: *//p' |
+    if is_shared "$1"; then in_share "$1"; else grep -vxF "$left_out" || true; fi
+}
+
+# rotate PRESET LABELS: leaves out the programs with these labels, except for the share of $share.
+rotate() {
+  local all chosen
+  all=$(programs "$1" "$2")
+  chosen=$(tools/share.py "$share" <<<"$all")
+  left_out=$(grep -vxF "$chosen" <<<"$all")
+  echo "== share of the ${2//|/, } tests: ${chosen//$'\n'/ }"
+}
+
+# reject_warnings PRESET: fails the check if deploy/keep-warnings has saved any. Their objects are
+# removed, so the warnings return until they are fixed. Only g++'s count, because clang's vary with
+# its version.
+reject_warnings() {
+  local file
+  case "$1" in dev | tsan | fuzz) return ;; esac
+  while read -r file; do
+    cat "$file"
+    record_failure "compiler warnings in ${file%.warnings}"
+    rm -f "$file" "${file%.warnings}"
+  done < <(find "build/$1" -name '*.warnings')
 }
 
 # build_suite PRESET LABELS [TARGET...]: fails if the build fails or there is nothing to run.
@@ -67,17 +105,22 @@ build_suite() {
     return 1
   fi
   echo "== building ${labels//|/, } tests in build/$preset"
+  if is_shared "$preset"; then echo "== share: ${names[*]}"; fi
   if ! build "$preset" "${names[@]}" "${@:3}"; then
     record_failure "compilation failed in build/$preset"
     return 1
   fi
+  reject_warnings "$preset"
   echo "== built in $(elapsed "$start")"
 }
 
 # prebuild PRESET LABELS: builds silently. The later build_suite reports any error.
 prebuild() {
   local names
+  # The release build is already configured, and its tests are running.
+  if [ "$1" != release ] && ! configure_for "$1" >/dev/null; then return 0; fi
   mapfile -t names < <(programs "$1" "$2")
+  if [ ${#names[@]} -eq 0 ]; then return 0; fi
   build "$1" "${names[@]}" >/dev/null || true
 }
 
@@ -102,15 +145,16 @@ count_cases() {
 
 # run_suite PRESET LABELS JOBS: runs the programs that build_suite has built.
 run_suite() {
-  local preset=$1 labels=$2 jobs=$3 program
+  local preset=$1 labels=$2 jobs=$3 program names
+  names=$(programs "$preset" "$labels")
   rm -rf "build/$preset/results" "build/$preset/programs.xml"
   GTEST_OUTPUT="xml:$PWD/build/$preset/results/" \
     ctest_for "$preset" "$labels" -j "$jobs" --output-on-failure --no-label-summary \
-    --output-junit "$PWD/build/$preset/programs.xml" 2>&1 |
+    -R "^(${names//$'\n'/|})\$" --output-junit "$PWD/build/$preset/programs.xml" 2>&1 |
     tee "$scratch/ctest" | grep --line-buffered -vE '^$|^Internal ctest|^ +Start +[0-9]+:' || true
   sed -nE "s|^ *[0-9]+/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec.*|\2 $preset \1|p" \
     "$scratch/ctest" >>"$scratch/times"
-  for program in $(programs "$preset" "$labels"); do count_cases "$preset" "$program"; done
+  for program in $names; do count_cases "$preset" "$program"; done
 }
 
 # suite PRESET LABELS JOBS [TARGET...]

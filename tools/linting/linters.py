@@ -21,6 +21,7 @@ class Linter:
     language: str
     run: Callable[[list[Path]], bool]
     checks_tests: bool = True
+    is_slow: bool = False
 
     def select(self, files: list[Path]) -> list[Path]:
         matching = (file for file in files if language(file) == self.language)
@@ -122,10 +123,10 @@ LINTERS = [
     Linter("shellcheck", "shell", _shellcheck),
     Linter("ruff", "python", _ruff),
     Linter("mypy", "python", _mypy, checks_tests=False),
-    Linter("go vet", "go", _go_vet),
+    Linter("go vet", "go", _go_vet, is_slow=True),
     Linter("eslint", "javascript", _eslint),
     # tsc would need the types of the several hundred packages that the dashboard preview uses.
     Linter("eslint for JSX", "jsx", _eslint),
     Linter("tsc", "javascript", _tsc, checks_tests=False),
-    Linter("clang-tidy", "c++", clang_tidy),
+    Linter("clang-tidy", "c++", clang_tidy, is_slow=True),
 ]
