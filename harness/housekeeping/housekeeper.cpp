@@ -112,11 +112,11 @@ void housekeeper::stop() {
   wake_.set();
 }
 
-task<void> housekeeper::finish(duration within) {
+task<void> housekeeper::finish() {
   if (!admin_) co_return;
   stop();
   co_await background_.join();
-  co_await admin_->close(loop_.now() + std::max(close_timeout, within));
+  co_await admin_->close(loop_.now() + close_timeout);
 }
 
 std::string housekeeper::leftovers(const std::string& wipe_error, const std::string& target,

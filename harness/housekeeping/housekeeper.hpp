@@ -44,8 +44,8 @@ class housekeeper {
   task<void> inspect_again(bool has_lock_failed);
   // Starts no further calls, so that finish() need not wait for one.
   void stop();
-  // Removes the marker and disconnects. That may take `within`, or a second if that is longer.
-  task<void> finish(duration within = {});
+  // Removes the marker and disconnects.
+  task<void> finish();
 
   // The warning about data that may remain on the servers, or an empty text. `wipe_error` is empty
   // if driver::wipe() succeeded. `target` is redacted.

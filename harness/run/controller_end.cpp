@@ -217,11 +217,7 @@ task<void> run_controller::close(result& r, duration wipe_within) {
     watch_->look(phase::cleaning, 0, 0);
     co_await end_workers(r);
   }
-  // An external client's wipe leaves the marker's parents on ZooKeeper. The admin can remove them
-  // only after the run's data, so it needs as much time as a wipe.
-  const bool admin_may_wipe = setup_.external && pool_started_ && r.how == ending::complete;
-  const duration close_within = admin_may_wipe ? wipe_within : duration{};
-  co_await housekeeper_.finish(close_within);
+  co_await housekeeper_.finish();
   if (!began_preparing_) co_return;
   // A lost server is asked once more, in case it is back, but not waited for.
   const bool is_lost = r.how == ending::server_lost || !ways_lost().empty();

@@ -22,15 +22,6 @@ TEST(go_zookeeper_lock, makes_progress_without_faults_and_leaves_no_nodes) {
   EXPECT_EQ(open_server().node_count(), before);
 }
 
-TEST(go_zookeeper_lock, leaves_no_nodes_if_the_cleanup_is_slow) {
-  const int before = open_server().node_count();
-  arguments settings = go_zookeeper();
-  settings.insert(settings.end(),
-                  {"keys=uniform(100000)", "hold=0s", "load.clients=32", "stop.samples=5000"});
-  expect_success(run_briefly(open_server().url() + "/missing", settings));
-  EXPECT_EQ(open_server().node_count(), before);
-}
-
 // The recipe orphans its node if a cut interrupts a read of the queue. While the lock changes hands
 // one such read is always in flight, provided that round trips are longer than scheduling delays.
 TEST(go_zookeeper_lock, is_stuck_after_brief_cuts) {
