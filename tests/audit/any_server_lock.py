@@ -1,6 +1,7 @@
 """A Redis lock for tcp:// targets, in the variant that options.variant names.
 
-It writes each request in two segments, and sends heartbeats on another connection.
+options.only_in limits the variant to the process with that instance ID.
+The lock writes each request in two segments, and sends heartbeats on another connection.
 """
 # mypy: ignore-errors
 
@@ -47,11 +48,14 @@ RELEASE = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL'
 class AnyServerLock(lockmark.Adapter):
     def connect(self, setup):
         self.variant = setup.options.get("variant", "correct")
+        if setup.options.get("only_in", setup.instance) != setup.instance:
+            self.variant = "correct"
         self.given = Connection(setup.host, setup.port, setup.password)
         port = int(setup.options.get("direct_port", setup.port))
         self.redis = Connection(setup.host, port, setup.password)
         self.given.ask("PING")
         self.acquires = 0
+        self.last_acquire = int(setup.options.get("last_acquire", 20))
         setup.version = "plain-lock 1.0"
         if self.variant == "no_features":
             setup.features.clear()
@@ -79,7 +83,7 @@ class AnyServerLock(lockmark.Adapter):
             return owner
         if self.variant == "throws":
             raise LookupError("first line\nsecond line")
-        if self.variant == "exits" and self.acquires == 20:
+        if self.variant == "exits" and self.acquires >= self.last_acquire:
             os._exit(7)
         while not self.redis.ask("SET", call.name, owner, "NX", *expiry):
             if self.variant == "no_features" or time.monotonic() > deadline:

@@ -41,9 +41,8 @@ class WithServer(unittest.TestCase):
         self.assertTrue(any(ready in line for line in server.stdout))
 
     def lockmark(self, *words):
-        return subprocess.run(
-            [LOCKMARK, *words], cwd=self.folder, capture_output=True, text=True, check=False
-        )
+        return subprocess.run([LOCKMARK, *words], cwd=self.folder, capture_output=True, text=True,
+                              check=False, timeout=800)
 
     def audit(self, *cases, options=()):
         """Return the exit status, the report and its cases. It tries again after a stall."""
@@ -156,6 +155,15 @@ class Audits(OnRedis):
         self.assertEqual(done.returncode, 2)
         self.assertIn("first line\n", done.stderr)
         self.assertRegex(done.stderr, r'any_server_lock.py", line \d+')
+
+    def test_the_exit_of_any_contending_process_ends_the_audit(self):
+        for process in ("contender0", "contender1"):
+            with self.subTest(process):
+                done = self.lockmark("audit", *self.lock, "--case", "exclusion.stress",
+                                     "--set", "options.variant=exits", "--set",
+                                     "options.last_acquire=2", "--set", f"options.only_in={process}")
+                self.assertEqual(done.returncode, 2, done.stdout)
+                self.assertIn("status 7", done.stderr)
 
     def test_secrets_spoil_neither_the_title_nor_the_rerun_command(self):
         (self.folder / "the s3cr3t-word").write_text(PASSWORD)

@@ -27,6 +27,16 @@ contention stress_load(stage& s, contention how) {
   return how;
 }
 
+task<void> play_load(stage& s, std::function<void()> load) {
+  try {
+    co_await s.in_thread(std::move(load));
+  } catch (const failed_session& e) {
+    if (s.about().is_external) s.run().abort(e.what());
+    throw;
+  }
+  if (s.run().is_stopping()) stage::give_up("the audit was stopped");
+}
+
 // A load with errors is repeated if the servers elected a leader meanwhile.
 task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   const auto& elections = s.about().elections;
@@ -41,8 +51,7 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
       if (!elections || elections() == before) return;
     }
   };
-  co_await s.in_thread(std::move(play));
-  if (s.run().is_stopping()) stage::give_up("the audit was stopped");
+  co_await play_load(s, std::move(play));
   const std::uint64_t cycles = completed_cycles(made);
   const bool has_errors = std::ranges::any_of(made.calls, &call_record::failed);
   // Under contention, a library's reply may come too late.
@@ -82,8 +91,7 @@ task<void> count_commits(stage& s, contention shape) {
   driver& locks = s.run().direct(s.about().kind);
   history made;
   std::function<void()> play = [&] { made = contend({{&locks, true}}, how); };
-  co_await s.in_thread(std::move(play));
-  if (s.run().is_stopping()) stage::give_up("the audit was stopped");
+  co_await play_load(s, std::move(play));
   const auto commits = co_await locks.commits(s.l(), s.in(patience));
   std::uint64_t stored = 0;
   for (std::uint32_t key = 0; key < how.keys; ++key) stored += commits.at(how.first_key + key);

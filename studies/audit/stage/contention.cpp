@@ -99,6 +99,14 @@ task<void> run_cycles(contending_client me) {
   }
 }
 
+task<void> join_sessions(scope& tasks) {
+  try {
+    co_await tasks.join();
+  } catch (const no_server& e) {
+    throw failed_session(e.what());
+  }
+}
+
 task<void> run_sessions(arena& all, loop& l, std::uint32_t thread,
                         std::vector<call_record>& calls) {
   const contention& how = all.how;
@@ -121,11 +129,14 @@ task<void> run_sessions(arena& all, loop& l, std::uint32_t thread,
       working.spawn(
           run_cycles({all, l, *sessions[in], thread * how.sessions + in, n % how.clients, calls}));
     }
-    co_await working.join();
+    co_await join_sessions(working);
   } catch (...) {
     failure = std::current_exception();
   }
-  for (const auto& s : sessions) co_await s->close();
+  // A failed session throws here. The others must still close, or their tasks would never end.
+  scope closing{l};
+  for (const auto& s : sessions) closing.spawn(s->close());
+  co_await join_sessions(closing);
   if (failure) std::rethrow_exception(failure);
 }
 

@@ -30,8 +30,13 @@ struct contender {
   bool is_reader = false;
 };
 
+// A session that had opened has failed, as when its adapter exits.
+struct failed_session : no_server {
+  using no_server::no_server;
+};
+
 // The sessions alternate between the contenders. Runs until all cycles are done or the limit has
-// passed, and returns the calls. Rethrows the exceptions of calls.
+// passed, and returns the calls. Rethrows the exceptions of calls, no_server as failed_session.
 history contend(const std::vector<contender>& contenders, const contention& how);
 
 std::uint64_t completed_cycles(const history& h);
