@@ -8,6 +8,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/report/text.hpp"
 #include "runner/jobs/run_names.hpp"
+#include "runner/servers/admins.hpp"
 #include "studies/audit/audit_subject.hpp"
 #include "studies/audit/stage/request_log.hpp"
 
@@ -145,9 +146,11 @@ std::optional<request_log> log_of(const catalogue& known, resolved_target& where
   audit::subject s = audit_subject(known, where, job);
   if (s.in_process) return std::nullopt;
   if (config::parse_target(s.target)->tls.on) return request_log{.is_opaque = true};
-  s.new_run_id = new_run_id;
+  const std::string id = new_run_id();
+  s.new_run_id = [id] { return id; };
   if (s.hidden_servers.empty()) add_discovered_servers(r, s);
-  return audit::log_requests(s, job.rtt, [] { return interrupts() > 0; });
+  return audit::log_requests(
+      s, job.rtt, [] { return interrupts() > 0; }, admin_for(where, job, id));
 }
 
 }  // namespace

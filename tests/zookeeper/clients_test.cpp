@@ -22,6 +22,16 @@ TEST(go_zookeeper_lock, makes_progress_without_faults_and_leaves_no_nodes) {
   EXPECT_EQ(open_server().node_count(), before);
 }
 
+TEST(go_zookeeper_lock, leaves_no_nodes_after_its_slow_requests_were_recorded) {
+  const int before = open_server().node_count();
+  arguments settings = go_zookeeper();
+  settings.emplace_back("rtt=50ms");
+  const command_result run = run_briefly(open_server().url() + "/recorded", settings);
+  expect_success(run);
+  EXPECT_FALSE(run.json.at("waits").at("requests").at("lone").empty());
+  EXPECT_EQ(open_server().node_count(), before);
+}
+
 // The recipe orphans its node if a cut interrupts a read of the queue. While the lock changes hands
 // one such read is always in flight, provided that round trips are longer than scheduling delays.
 TEST(go_zookeeper_lock, is_stuck_after_brief_cuts) {

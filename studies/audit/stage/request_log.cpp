@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/base/redact.hpp"
+#include "harness/housekeeping/housekeeper.hpp"
 #include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {
@@ -134,19 +135,35 @@ task<void> log_both(stage& s, duration rtt, request_log& log) {
     co_await log_handoff(first, *wire, rtt, log);
 }
 
-task<void> log_and_clean_up(bench& on, duration rtt, request_log& log) {
+// The marker comes before the first lock. Where keys are paths, a client would otherwise create
+// their parents, which no wipe removes.
+task<void> log_and_clean_up(bench& on, housekeeping::housekeeper& keeper, duration rtt,
+                            request_log& log) {
   co_await on.prepare();
-  stage s(on);
-  const stage::script both = [rtt, &log](stage& in) { return log_both(in, rtt, log); };
-  const attempt result = co_await s.play(both);
-  if (result.is != verdict::pass) log.failure = result.finding;
+  keeper.start(on.l().now());
+  co_await keeper.first_round();
+  log.failure = keeper.stop_reason();
+  std::exception_ptr failure;
+  try {
+    if (log.failure.empty()) {
+      stage s(on);
+      const stage::script both = [rtt, &log](stage& in) { return log_both(in, rtt, log); };
+      const attempt result = co_await s.play(both);
+      if (result.is != verdict::pass) log.failure = result.finding;
+    }
+  } catch (...) {
+    failure = std::current_exception();
+  }
   co_await on.close_sessions();
+  co_await keeper.finish();
   co_await on.wipe();
+  if (failure) std::rethrow_exception(failure);
 }
 
 }  // namespace
 
-request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping) {
+request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping,
+                         const std::function<std::unique_ptr<server_admin>(loop&)>& make_admin) {
   constexpr std::uint32_t keys = 8;
   request_log log;
   std::string key_prefix;
@@ -156,7 +173,8 @@ request_log log_requests(const subject& s, duration rtt, std::function<bool()> i
     bench own(l, s, keys, 1);
     key_prefix = fmt::format("{}lockmark:{}:", s.prefix, own.run_names().run);
     own.is_stopping = std::move(is_stopping);
-    run_to_end(l, log_and_clean_up(own, rtt, log));
+    housekeeping::housekeeper keeper(l, make_admin ? make_admin(l) : nullptr);
+    run_to_end(l, log_and_clean_up(own, keeper, rtt, log));
   } catch (const std::runtime_error& e) {
     log.failure = e.what();
   }

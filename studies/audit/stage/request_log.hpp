@@ -1,10 +1,13 @@
 // Times the requests of one cycle without contention, and of one hand-off between two clients.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "harness/server_admin.hpp"
 #include "studies/audit/stage/subject.hpp"
 
 namespace lockmark::audit {
@@ -34,6 +37,8 @@ struct request_log {
 };
 
 // Uses keys of its own, and removes them. The proxy adds `rtt` to each round trip.
-request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping);
+// `make_admin` marks the keys as in use on a user's server, and may be empty.
+request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping,
+                         const std::function<std::unique_ptr<server_admin>(loop&)>& make_admin);
 
 }  // namespace lockmark::audit
