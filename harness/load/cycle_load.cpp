@@ -48,17 +48,16 @@ task<void> cycle_load::run(time_point start, std::function<void(std::exception_p
   replay_.finish();
 }
 
-// Arrivals that were sent already still run. A late worker also owes the requests of a trace that
-// were due before the stop.
+// Arrivals that were sent already still run.
 void cycle_load::stop() {
   if (std::exchange(stopping_, true)) return;
-  const bool owes = !stage_.job.trace_spool.empty() && !stage_.window.is_paced();
-  owed_until_ = owes ? stage_.where.now() : time_point::min();
+  owed_.stop(stage_.where.now(), stage_.job);
+  if (stage_.window.is_paced()) owed_.cancel();
   if (!stage_.job.arrives_by_rate()) give_order(cycle_order::discard);
 }
 
 void cycle_load::hurry() {
-  owed_until_ = time_point::min();
+  owed_.cancel();
   replay_.count_skipped_as(counter::in_flight_at_end);
   give_order(cycle_order::hurry);
 }
@@ -73,7 +72,7 @@ void cycle_load::give_order(cycle_order order) {
 bool cycle_load::is_over() const {
   if (!stopping_ || !replay_.is_idle()) return false;
   if (stage_.job.faults.empty() && replay_.expects_late_replies()) return false;
-  const bool owes = schedule_ && schedule_->next_due() <= owed_until_;
+  const bool owes = schedule_ && owed_.includes(schedule_->next_due());
   return !owes && std::ranges::all_of(feeds_, [](const feed& f) { return f.outbox.empty(); });
 }
 
@@ -162,7 +161,7 @@ void cycle_load::plan_arrivals() {
   schedule& ahead = *schedule_;
   const time_point now = stage_.where.now();
   const time_point horizon = now + planning_lead;
-  plan_arrivals_until(ahead, std::min(horizon, owed_until_));
+  plan_arrivals_until(ahead, horizon);
   if (ahead.next && speed != ahead.playing.speed()) {
     ahead.playing.set_speed(speed, horizon, ahead.next->due);
     discard_at_ = speed > 0 ? time_point::max() : horizon;
@@ -177,7 +176,8 @@ void cycle_load::plan_arrivals_until(schedule& ahead, time_point horizon) {
     if (!ahead.next) return;
     const pace::arrival next = *ahead.next;
     const time_point due = ahead.next_due();
-    if (due > horizon) return;
+    if (due > horizon || !owed_.includes(due)) return;
+    owed_.count_start();
     const bool is_dropped = replay_.backlog() >= stage_.job.backlog;
     replay_.arrives(due, is_dropped, stage_.mix.operation_of(next.number));
     if (!is_dropped) {

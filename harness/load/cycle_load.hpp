@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "harness/load/cycle_replay.hpp"
+#include "harness/load/owed_arrivals.hpp"
 #include "harness/pace/arrivals.hpp"
 
 namespace lockmark::run {
@@ -80,7 +81,7 @@ class cycle_load {
 
   // Open loops.
   std::unique_ptr<schedule> schedule_;
-  time_point owed_until_ = time_point::max();  // no later arrival is planned
+  owed_arrivals owed_;
   time_point discard_at_ = time_point::max();  // when a pause begins
 };
 

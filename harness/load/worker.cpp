@@ -94,16 +94,15 @@ void worker::go(time_point start) {
   loop_.post([this, start] {
     start_ = start;
     gone_ = true;
-    is_replaying_ = !setup_.window.is_paced() && !setup_.job.trace_spool.empty();
+    may_owe_ = setup_.job.arrives_by_rate() && !setup_.window.is_paced() && !runs_batches();
     go_.set();
   });
 }
 
-// A worker that is late still owes the requests of a trace that were due before the stop.
 void worker::stop() {
   loop_.post([this] {
-    if (!is_replaying_ || batches_) return stop_clients();
-    replay_until_ = std::min(replay_until_, loop_.now());
+    if (!may_owe_) return stop_clients();
+    owed_.stop(loop_.now(), setup_.job);
     go_.set();
   });
 }
@@ -148,6 +147,7 @@ void worker::hurry() {
 }
 
 void worker::hurry_clients() {
+  if (owed_.is_stopped()) stop_clients();
   for (const due& waits : backlog_) {
     stage_.leave_in_backlog(mix_.operation_of(waits.what.number), waits.intended, loop_.now());
   }
@@ -188,8 +188,7 @@ task<void> worker::carry_load() {
   scope background{loop_};
   background.spawn(heartbeat());
   background.spawn(tick());
-  const auto runs_cycles = [this](const auto& s) { return cycles_of(*s, setup_.job) != nullptr; };
-  if (!sessions_.empty() && std::ranges::all_of(sessions_, runs_cycles)) {
+  if (runs_batches()) {
     clients.spawn(run_batches());
   } else {
     for (const auto& s : slots_) clients.spawn(keep_busy(*s));
@@ -210,6 +209,13 @@ task<void> worker::count_hung_clients() {
     co_await loop_.sleep_for(publish_every);
   }
   if (!failure_) recorder_.errors().hung_clients += overdue_clients_of(sessions_);
+}
+
+bool worker::runs_batches() const {
+  const auto runs_cycles = [this](const auto& s) {
+    return s != nullptr && cycles_of(*s, setup_.job) != nullptr;
+  };
+  return !sessions_.empty() && std::ranges::all_of(sessions_, runs_cycles);
 }
 
 task<void> worker::run_batches() {
@@ -385,20 +391,21 @@ task<void> worker::dispatch() {
   for (auto next = plan.next(); next && !stopping_;) {
     if (is_paced) follow_speed(playing, next->due);
     const time_point intended = playing.time_of(next->due);
-    if (intended > replay_until_) break;
+    if (!owed_.includes(intended)) break;
     if (const time_point now = loop_.now(); intended > now) {
       const time_point until = is_paced ? std::min(intended, now + speed_check_every) : intended;
       go_.clear();
       co_await go_.wait_until(until);
-      if (stopping_ || until < intended || replay_until_ < intended) continue;
+      if (stopping_ || until < intended || !owed_.includes(intended)) continue;
     } else if (++arrivals % arrivals_per_turn == 0) {
       co_await loop_.yield();
     }
     assign(intended, *next);
+    owed_.count_start();
     next = plan.next();
   }
-  is_replaying_ = false;
-  if (std::exchange(replay_until_, time_point::max()) != time_point::max()) stop_clients();
+  may_owe_ = false;
+  if (std::exchange(owed_, {}).is_stopped()) stop_clients();
 }
 
 // A pause drops the backlog, so that an overload does not carry over into the next rate.

@@ -14,6 +14,7 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/load/actor.hpp"
+#include "harness/load/owed_arrivals.hpp"
 #include "harness/pace/arrivals.hpp"
 
 namespace lockmark::run {
@@ -100,6 +101,7 @@ class worker {
   void reset();
   task<void> carry_load();
   task<void> count_hung_clients();
+  bool runs_batches() const;
   task<void> run_batches();
   task<void> close_sessions();
   task<void> close_session(session& s);
@@ -152,8 +154,8 @@ class worker {
   bool closing_ = false;
   bool looked_stuck_ = false;
   bool stopping_ = false;
-  bool is_replaying_ = false;  // dispatch() has requests of a trace left
-  time_point replay_until_ = time_point::max();
+  bool may_owe_ = false;  // dispatch() has arrivals with fixed times left
+  owed_arrivals owed_;
   bool over_ = false;  // no client is running; heartbeat and tick may end
   std::atomic<bool> ready_{false};
   std::atomic<bool> quiet_{false};

@@ -88,6 +88,12 @@ TEST(batches, give_the_results_of_single_calls) {
   }
 }
 
+TEST(batches, that_are_late_at_the_end_omit_no_arrival) {
+  const result r = run_adapter({"load.loop=open", "load.rate=100/s", "load.instances=1", "wait=5s"},
+                               {.reply_time = 700ms});
+  EXPECT_NEAR(static_cast<double>(r.attempts()), 100 * r.window_s(), 1);
+}
+
 TEST(batches, show_a_broken_lock) {
   const result r = run_adapter({"keys=one"}, {.grants_always = true});
   EXPECT_GT(r.found.certain_violations, 1000U);

@@ -87,6 +87,17 @@ TEST(freeze, of_most_of_the_window_is_invalid_in_any_loop) {
   }
 }
 
+TEST(freeze, over_the_end_of_the_window_omits_no_arrival) {
+  const result r = run_with_stop("loop: open, rate: 100/s", 22s);
+  EXPECT_NEAR(static_cast<double>(r.attempts()), 100 * r.window_s(), 1);
+}
+
+TEST(freeze, over_the_end_of_the_window_does_not_start_an_unlimited_number_of_arrivals) {
+  const result r = run_with_stop("loop: open, rate: 2000/s", 100s);
+  EXPECT_FALSE(r.verdict.valid);
+  EXPECT_LT(r.totals.scheduled, 20'000U);
+}
+
 // Its delay is 0.4 % of the time: neither the throughput nor a p99 could tell.
 TEST(freeze, of_a_tenth_of_a_second_changes_no_figure_and_is_told) {
   for (const char* loop : loops) {

@@ -75,10 +75,7 @@ def problems_of(job, run, timeline):
     if "rate" in job["load"]:
         rate = int(job["load"]["rate"].removesuffix("/s"))
         due = rate * run["run"]["window_s"]
-        # A worker that is late when the run ends does not start the arrivals that it has missed.
-        unstarted = rate * (run["durations"]["loop_lag"]["max_ns"] or 0) / 1e9
-        missing, rounding = due - counts["attempts"] - counts["dropped"], job["load"]["instances"]
-        if not -rounding <= missing <= rounding + unstarted:
+        if abs(due - counts["attempts"] - counts["dropped"]) > job["load"]["instances"]:
             yield f"{due:.0f} arrivals were due: {counts}"
 
 
