@@ -61,15 +61,16 @@ TEST_F(validity_cli, a_lost_agent_cannot_make_a_limit_pass) {
 }
 #endif
 
+// Long holds keep 600 clients busy at a rate that needs little CPU time.
 TEST_F(validity_cli, an_open_loop_gets_the_clients_that_its_rate_needs) {
-  const ended e = finished({"run", "many_keys", "--on", "memory:", "--rate", "20000/s", "--hold",
-                            "30ms", "--duration", "2s"});
+  const ended e = finished({"run", "many_keys", "--on", "memory:", "--rate", "2000/s", "--hold",
+                            "300ms", "--duration", "4s", "--set", "load.backlog=4000"});
   EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.err, HasSubstr("lockmark: using "));
   const auto r = result();
   EXPECT_GT(r["run"]["instances"].get<int>() * r["run"]["clients_per_instance"].get<int>(), 600);
   EXPECT_EQ(r["counts"]["dropped"], 0);
-  EXPECT_GT(r["tps"], 15000);
+  EXPECT_GT(r["tps"], 1500);
 }
 
 TEST_F(validity_cli, the_clients_also_cover_the_latency_of_the_lock) {
