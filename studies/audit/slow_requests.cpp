@@ -146,11 +146,10 @@ std::optional<request_log> log_of(const catalogue& known, resolved_target& where
   audit::subject s = audit_subject(known, where, job);
   if (s.in_process) return std::nullopt;
   if (config::parse_target(s.target)->tls.on) return request_log{.is_opaque = true};
-  const std::string id = new_run_id();
-  s.new_run_id = [id] { return id; };
+  s.new_run_id = [id = new_run_id()] { return id; };
   if (s.hidden_servers.empty()) add_discovered_servers(r, s);
-  return audit::log_requests(
-      s, job.rtt, [] { return interrupts() > 0; }, admin_for(where, job, id));
+  const admin_maker make_admin = admin_for(where, job, s.new_run_id());
+  return audit::log_requests(s, job.rtt, [] { return interrupts() > 0; }, make_admin);
 }
 
 }  // namespace
