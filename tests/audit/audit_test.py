@@ -204,6 +204,13 @@ class Calibration(InFolder):
         self.assertEqual([found["cause"] for found in result["findings"]],
                          ["a call on one key affects another key"])
 
+    def test_a_call_that_outlasts_an_attempt_does_not_hide_that_keys_affect_each_other(self):
+        # With two cases, the processes are shared, and so they survive the first attempt.
+        _, result, _ = self.result("one_key_for_all_with_long_waits", "exclusion.key-isolation",
+                                   "exclusion.two-processes")
+        self.assertEqual([found["cause"] for found in result["findings"]],
+                         ["a call on one key affects another key"])
+
 
 class Searches(InFolder):
     def test_a_generated_failure_is_shrunk_and_replayed(self):

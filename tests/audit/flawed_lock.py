@@ -99,7 +99,7 @@ class FlawedLock(lockmark.Adapter):
         """Replace the name or the lease, as the library would."""
         if self.defect.startswith("hashes"):
             call.name = hashlib.sha1(call.name.encode()).hexdigest()
-        if self.defect == "one_key_for_all":
+        if self.defect.startswith("one_key_for_all"):
             call.name = "lock"
         call.lease = OWN_LEASES.get(self.defect, call.lease)
 
@@ -127,6 +127,7 @@ class FlawedLock(lockmark.Adapter):
                 break
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
             wait = 0 if self.defect == "tries_once" else wait
+            wait = 2.5 * wait if self.defect == "one_key_for_all_with_long_waits" else wait
             if self.defect == "long_wait_throws" and time.monotonic() > began + 1.5:
                 raise RuntimeError("the connection is closed")
             left = began + wait - time.monotonic()

@@ -203,6 +203,30 @@ task<bool> stage::check_shared_clients() {
 }
 
 // A watchdog or a session would keep a lock that the case left held.
+task<void> stage::release_holds() {
+  for (const auto& s : seats_) {
+    const party who(*this, s);
+    for (auto& [number, count] : s->holds) {
+      for (int left = count; who.process().external != nullptr && left > 0; --left) {
+        if (who.is_busy() || who.process().is_spoiled) break;
+        const call_ptr released = who.start(operation::release, 1s, 1s, number);
+        co_await released->has_returned.wait_until(in(about().tolerance));
+      }
+    }
+  }
+}
+
+// An acquire that is still running may get the lock once the others have released it. If keys
+// affect each other, that hold would block the next attempt, although it uses new keys.
+task<void> stage::release_late_grants() {
+  const auto is_busy = [this](const auto& s) { return party(*this, s).is_busy(); };
+  const time_point end = in(2 * about().tolerance);
+  while (std::ranges::any_of(seats_, is_busy) && l().now() < end && !bench_.is_stopping()) {
+    co_await release_holds();
+    co_await l().sleep_for(50ms);
+  }
+}
+
 task<void> stage::clean_up(bool is_reusable) {
   std::vector<const actor*> unusable;
   for (const auto& first : firsts_) {
@@ -218,15 +242,10 @@ task<void> stage::clean_up(bool is_reusable) {
     const bool works = first->last_call && first->last_call->succeeded();
     if (has_lost_session && !works) unusable.push_back(&in);
   }
+  if (contract_.compares_keys) co_await release_late_grants();
+  co_await release_holds();
   for (const auto& s : seats_) {
     const party who(*this, s);
-    for (auto& [number, count] : s->holds) {
-      for (int left = count; who.process().external != nullptr && left > 0; --left) {
-        if (who.is_busy() || who.process().is_spoiled) break;
-        const call_ptr released = who.start(operation::release, 1s, 1s, number);
-        co_await released->has_returned.wait_until(in(about().tolerance));
-      }
-    }
     if (who.is_busy()) unusable.push_back(&who.process());
   }
   for (const auto& first : firsts_) {

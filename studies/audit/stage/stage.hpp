@@ -103,6 +103,8 @@ class stage {
   void add_verdict(attempt& result);
   task<bool> warm_up(party who);
   task<bool> check_shared_clients();
+  task<void> release_holds();
+  task<void> release_late_grants();
   task<void> clean_up(bool is_reusable);
 
   bench& bench_;
