@@ -1,10 +1,13 @@
 """Tests the parts of ./check that decide what it covers: shares, warnings and skipped cases."""
+import contextlib
 import os
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+
+from share import Share
 
 ROOT = Path(__file__).resolve().parents[1]
 PYTHON_TEST = Path(sys.argv.pop(1)).resolve()
@@ -36,17 +39,21 @@ class Shares(InFolder):
         listing = "".join(f"{name} {name}\n" for name in NAMES)
         return set(self.call(ROOT / "tools/share.py", commit, input=listing).stdout.split())
 
-    def test_the_rotation_reaches_everything(self):
+    def test_the_rotation_reaches_everything_under_each_sanitizer(self):
         self.commit(0, *NAMES)
-        missing = set(NAMES)
-        for hour in range(100, 300):
+        missing = {(preset, name) for preset in ("dev", "tsan") for name in NAMES}
+        self.enterContext(contextlib.chdir(self.path))
+        for hour in range(100, 500):
             self.commit(hour)
-            chosen = self.chosen()
+            share = Share("HEAD")
+            chosen = share.choose({name: [name] for name in NAMES})
             self.assertEqual(len(chosen), 4)
-            missing -= chosen
+            missing -= {(share.sanitizer_preset, name) for name in chosen}
             if not missing:
                 break
         self.assertFalse(missing)
+        printed = self.call(ROOT / "tools/share.py", "HEAD", "--sanitizer").stdout
+        self.assertEqual(printed.strip(), share.sanitizer_preset)
 
     def test_recent_commits_count_and_a_share_can_be_repeated(self):
         self.commit(0, *NAMES)

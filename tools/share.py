@@ -20,6 +20,9 @@ RECENT_SECONDS = 24 * 3600
 PARTS = 16
 # The most that changes can add, so that a change to every folder stays within the time limit.
 MOST_CHANGED = 1 / 8
+# Even a small share of a sanitizer's tests needs most libraries, so each commit makes only one of
+# these builds.
+SANITIZER_PRESETS = ("dev", "tsan")
 
 
 def _git(*arguments: str) -> str:
@@ -32,7 +35,8 @@ def _git(*arguments: str) -> str:
 class Share:
     def __init__(self, commit: str) -> None:
         digest, seconds = _git("log", "-1", "--format=%H %ct", commit, "--").split()
-        self._part = int(digest, 16) % PARTS
+        turn, self._part = divmod(int(digest, 16), PARTS)
+        self.sanitizer_preset = SANITIZER_PRESETS[turn % len(SANITIZER_PRESETS)]
         self.changed_lines: Counter[Path] = Counter()
         recent = f"--max-age={int(seconds) - RECENT_SECONDS}"
         # The oldest commit of a shallow clone seems to add every file.
@@ -63,7 +67,13 @@ class Share:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("commit")
-    share = Share(parser.parse_args().commit)
+    parser.add_argument("--sanitizer", action="store_true",
+                        help="print the preset of the commit's sanitizer build instead")
+    options = parser.parse_args()
+    share = Share(options.commit)
+    if options.sanitizer:
+        print(share.sanitizer_preset)
+        return
     folders_by_name = {name: folders for name, *folders in map(str.split, sys.stdin)}
     for name in sorted(share.choose(folders_by_name)):
         print(name)
