@@ -91,7 +91,10 @@ task<void> cycle_load::serve(std::size_t session) {
   } catch (...) {
     on_failure_(std::current_exception());
   }
-  f.outbox.clear();
+  // The replay must also count the arrivals that could no longer be sent.
+  for (const planned_cycle& cycle : std::exchange(f.outbox, {})) {
+    replay_.sent(session, cycle, stage_.where.now(), f.reported_at);
+  }
   replay_.cut(session);
 }
 

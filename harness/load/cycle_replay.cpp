@@ -159,7 +159,8 @@ void cycle_replay::leave(client_state& c, step next) {
   --in_attempt_;
 }
 
-// The client may have run cycles that it never reported, so their keys need cleaning up.
+// The client may have run cycles that it never reported, so their keys need cleaning up, and the
+// arrivals that are already due are in doubt.
 void cycle_replay::abandon(std::size_t session) {
   for (std::size_t i = 0; i < stage_.job.clients; ++i) {
     client_state& c = clients_[(session * stage_.job.clients) + i];
@@ -170,8 +171,15 @@ void cycle_replay::abandon(std::size_t session) {
     c.at = step::idle;
   }
   std::erase_if(waiting_, [&](const auto& entry) {
-    if (entry.second.session == session) stage_.log.may_have_used(entry.second.cycle.key);
-    return entry.second.session == session;
+    if (entry.second.session != session) return false;
+    const planned_cycle& cycle = entry.second.cycle;
+    stage_.log.may_have_used(cycle.key);
+    const bool is_due = stage_.job.arrives_by_rate() && cycle.due <= stage_.where.now();
+    if (is_due && stage_.window.contains(to_ns(cycle.due))) {
+      const duration known_wait = std::max(now_ - cycle.due, duration{});
+      stage_.count_failure(counter::doubt_lost, cycle.operation, known_wait, false);
+    }
+    return true;
   });
 }
 

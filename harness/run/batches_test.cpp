@@ -94,6 +94,14 @@ TEST(batches, that_are_late_at_the_end_omit_no_arrival) {
   EXPECT_NEAR(static_cast<double>(r.attempts()), 100 * r.window_s(), 1);
 }
 
+// The adapter gets half of the arrivals, and is silent for 50 to 70 ms before it dies.
+TEST(batches, that_a_killed_adapter_never_reported_are_in_doubt) {
+  const result r =
+      run_adapter({"load.loop=open", "load.rate=1000/s", "keys=own"}, {.dies_at = time_point{2s}});
+  EXPECT_EQ(r.how, ending::failed);
+  EXPECT_NEAR(count_of(r, counter::doubt_lost), 35, 12);
+}
+
 TEST(batches, show_a_broken_lock) {
   const result r = run_adapter({"keys=one"}, {.grants_always = true});
   EXPECT_GT(r.found.certain_violations, 1000U);
