@@ -84,6 +84,9 @@ program start(const likeness& what, const char* lock, const std::string& target,
                                "stop.at_most=60s"};
   if (lock == what.ours) set.emplace_back("participants=4");
   if (std::string_view{lock} == "exec/redsync") set.emplace_back("options.retries=off");
+  // redsync gives each server 5 % of the lease. With Redlock's default of 50 ms, a busy machine can
+  // make a release time out, which blocks the key until the lease ends.
+  if (std::string_view{lock} == "redis/redlock") set.emplace_back("options.node_timeout=1500ms");
   if (what.far) set.insert(set.end(), {"rtt=1ms", "rtt_jitter=1ms"});
   set.insert(set.end(), changes.begin(), changes.end());
   for (std::string& s : set) words.insert(words.end(), {"--set", std::move(s)});
