@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/config/operations.hpp"
 #include "harness/external_session.hpp"
 #include "harness/stats/random.hpp"
 
@@ -47,6 +48,13 @@ std::string_view key_that_needs_calls(const config::job& job) {
   if (job.holder != config::holder_kind::careless) return "holder";
   if (job.loop == config::loop_kind::partly_open) return "load.cycles";
   if (job.arrives_by_rate() && job.backlog < smallest_planned_backlog) return "load.backlog";
+  // The adapter chooses the client for an arrival, so that client's key cannot be planned.
+  const auto has_own_keys = [](const config::operation& o) {
+    return o.keys.kind == config::key_choice::shape::own;
+  };
+  if (job.arrives_by_rate() && std::ranges::any_of(config::operations_of(job), has_own_keys)) {
+    return "keys";
+  }
   return {};
 }
 

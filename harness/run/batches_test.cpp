@@ -88,6 +88,16 @@ TEST(batches, give_the_results_of_single_calls) {
   }
 }
 
+TEST(batches, choose_the_keys_of_single_calls_in_an_open_loop) {
+  for (const char* keys : {"keys=own", "keys=uniform(100)", "keys=zipf(100, 0.5)"}) {
+    const std::vector<std::string> job{keys, "load.loop=open", "load.rate=600/s"};
+    const result batched = run_adapter(job);
+    const result called = run_adapter(job, {.runs_cycles = false});
+    expect_close(batched.tps(), 600, 0.01, keys);
+    expect_close(mean_of(batched, series::service), mean_of(called, series::service), 0.05, keys);
+  }
+}
+
 TEST(batches, that_are_late_at_the_end_omit_no_arrival) {
   const result r = run_adapter({"load.loop=open", "load.rate=100/s", "load.instances=1", "wait=5s"},
                                {.reply_time = 700ms});
@@ -96,8 +106,8 @@ TEST(batches, that_are_late_at_the_end_omit_no_arrival) {
 
 // The adapter gets half of the arrivals, and is silent for 50 to 70 ms before it dies.
 TEST(batches, that_a_killed_adapter_never_reported_are_in_doubt) {
-  const result r =
-      run_adapter({"load.loop=open", "load.rate=1000/s", "keys=own"}, {.dies_at = time_point{2s}});
+  const result r = run_adapter({"load.loop=open", "load.rate=1000/s", "keys=uniform(1000)"},
+                               {.dies_at = time_point{2s}});
   EXPECT_EQ(r.how, ending::failed);
   EXPECT_NEAR(count_of(r, counter::doubt_lost), 35, 12);
 }
