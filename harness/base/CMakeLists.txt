@@ -9,4 +9,4 @@ set_source_files_properties(process.cpp PROPERTIES
 lockmark_test(base_test SOURCES files_test.cpp key_space_test.cpp process_test.cpp redact_test.cpp
     child_process_test.cpp words_test.cpp
   USES lm_base LABELS unit)
-lockmark_fuzz(redact_fuzz SOURCES redact_fuzz.cpp redact.cpp LONGEST 256)
+lockmark_fuzz(redact_fuzz SOURCES redact_fuzz.cpp FUZZES lm_base LONGEST 256)
