@@ -10,8 +10,13 @@ namespace lockmark {
 
 loop::loop(const real_clock& clock) : clock_(clock), context_(1), alarm_(context_) {}
 
-loop::loop(simulated_clock& clock)
-    : clock_(clock), simulated_(&clock), context_(1), alarm_(context_) {}
+loop::loop(simulated_clock& clock, std::uint32_t seed)
+    : clock_(clock),
+      simulated_(&clock),
+      context_(1),
+      alarm_(context_),
+      shuffles_(seed != 0),
+      random_(seed) {}
 
 void loop::run() {
   if (simulated_ != nullptr) return run_simulated();
@@ -37,6 +42,12 @@ void loop::run_simulated() {
   }
 }
 
+std::optional<time_point> loop::run_due() {
+  timers_.fire_due(now());
+  for (context_.restart(), ++turn_; context_.poll_one() > 0; ++turn_) context_.restart();
+  return timers_.earliest();
+}
+
 task<void> loop::sleep_until(time_point when) {
   signal never{*this};
   co_await never.wait_until(when);
@@ -58,12 +69,12 @@ void loop::resume(resumption parked, bool value) {
 
 // Coroutines that become ready meanwhile wait for the next round, so that sockets get their turn
 // too. Those that are ready together run in random order: no client shall be the first to hear of a
-// release because its connection is the oldest. Simulated runs stay the same every time.
+// release because its connection is the oldest.
 void loop::run_ready() {
   running_.swap(ready_);
   order_.resize(running_.size());
   std::iota(order_.begin(), order_.end(), 0U);
-  if (simulated_ == nullptr && order_.size() > 1) std::ranges::shuffle(order_, random_);
+  if (shuffles_ && order_.size() > 1) std::ranges::shuffle(order_, random_);
   for (const std::uint32_t next : order_) {
     ++turn_;
     std::move(running_[next].first)(running_[next].second);

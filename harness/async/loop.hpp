@@ -24,7 +24,8 @@ namespace lockmark {
 class loop {
  public:
   explicit loop(const real_clock& clock);
-  explicit loop(simulated_clock& clock);
+  // With a seed other than 0, tasks that are ready together run in an order drawn from it.
+  explicit loop(simulated_clock& clock, std::uint32_t seed = 0);
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;
 
@@ -37,6 +38,9 @@ class loop {
 
   // Runs until every task spawned on this loop (see scope) has ended.
   void run();
+  // Runs what is due without advancing the clock, and returns the next deadline. This lets several
+  // loops share one simulated clock.
+  std::optional<time_point> run_due();
 
   // Runs `f` on this loop's thread, after the current handler. Callable from any thread.
   template <class F>
@@ -88,6 +92,7 @@ class loop {
   bool posted_ = false;  // that handler
   std::vector<std::pair<resumption, bool>> running_;
   std::vector<std::uint32_t> order_;  // of running_
+  bool shuffles_ = true;
   std::minstd_rand random_;
   std::size_t live_tasks_ = 0;
   std::uint64_t turn_ = 0;
