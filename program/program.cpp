@@ -188,13 +188,12 @@ const CLI::Option* repeated_option(const CLI::App& app) {
   return app.get_subcommands().empty() ? nullptr : repeated_option(*app.get_subcommands().front());
 }
 
-int run(const std::vector<std::string>& given) {
+int run(const std::vector<std::string>& given, const catalogue& known, machine& host) {
   std::vector<std::string> words = take_password_command(given);
   const bool has_typed_password_command = words.size() < given.size();
   words = with_help_as_option(words);
   const row* const command = command_of(words);
   if (!words[1].starts_with('-') && command == nullptr) return fail_unknown(words[1]);
-  const catalogue known;
   if (command != nullptr) {
     const context unused{known, {}};
     words = with_saved_options(
@@ -225,7 +224,7 @@ int run(const std::vector<std::string>& given) {
       "  lockmark try\n"
       "  lockmark table --on local:redis\n"
       "  lockmark run contended --on local:redis");
-  const context c{known, config::redacted_arguments(words), check_proxy_is_used};
+  const context c{known, config::redacted_arguments(words), check_proxy_is_used, &host};
   int status = 2;
   for (const row& r : commands) {
     // Only the commands that describe the others need their options.
@@ -254,7 +253,7 @@ int run(const std::vector<std::string>& given) {
 
 }  // namespace
 
-int run_program(int argc, char** argv) {
+int run_program(int argc, char** argv, const context* instead) {
   const std::vector<std::string> words(argv, argv + argc);
   try {
     hide_secrets(argc, argv);
@@ -266,7 +265,8 @@ int run_program(int argc, char** argv) {
     if (words.size() == 2 && words[1] == "proxy") {
       return faults::serve_proxies(STDIN_FILENO, STDOUT_FILENO);
     }
-    const int status = run(words);
+    const int status = instead != nullptr ? run(words, instead->known, *instead->host)
+                                          : run(words, catalogue(), this_machine());
     print_result("");  // reports a failed write
     return status;
   } catch (const local::start_error& e) {

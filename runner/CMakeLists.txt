@@ -18,7 +18,7 @@ lockmark_library(lm_runner OPTIMIZE Og
     live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
     saving/junit_names.cpp saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
-    servers/resolved_target.cpp servers/silent_targets.cpp
+    servers/machine.cpp servers/resolved_target.cpp servers/silent_targets.cpp
     ${agent_sources}
   USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
     lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string

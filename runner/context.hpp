@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "runner/jobs/catalogue.hpp"
+#include "runner/servers/machine.hpp"
 
 namespace lockmark::cli {
 
@@ -15,6 +16,7 @@ struct context {
   const catalogue& known;
   std::vector<std::string> arguments;  // the whole command line, with redacted targets
   proxy_check check_proxy_is_used = nullptr;
+  machine* host = &this_machine();
 };
 
 }  // namespace lockmark::cli

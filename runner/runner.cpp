@@ -117,7 +117,7 @@ resolved_target& runner::servers(const std::string& target, const inject::fault_
   } else {
     announce(line_title_.empty() ? "lockmark" : line_title_, "starting servers");
   }
-  return servers_.emplace(target, resolve_target(target, needs)).first->second;
+  return servers_.emplace(target, context_.host->reach(target, needs)).first->second;
 }
 
 void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
@@ -207,13 +207,13 @@ executed runner::execute_unless_silent(resolved_target& where, run_request reque
   if (where.own) return execute_with_enough_clients(where, std::move(request));
   const config::job job = request.job;
   silent_.check(where.url, job);
-  const time_point since = real_clock{}.now();
+  const time_point since = now();
   try {
     executed done = execute_with_enough_clients(where, std::move(request));
     silent_.note_reached(where.url, job);
     return done;
   } catch (const no_server& e) {
-    silent_.note_failure(where.url, job, e.what(), real_clock{}.now() - since);
+    silent_.note_failure(where.url, job, e.what(), now() - since);
     throw;
   }
 }
@@ -244,6 +244,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
     live_.show_run(run_folder, plan.row);
     start_live_report(run_folder);
   };
+  request.host = context_.host;
   request.from = agents_.get();
   request.probes = &probes_;
   request.on_client = [this](const client_code& code) { folder_.record_client(code); };
@@ -271,7 +272,7 @@ void runner::record(const planned_run& plan, const report::recorded_run& run) {
   if (junit_) cases_.push_back(report::test_case_of(run));
   folder_.add_run(plan.row, plan.repetition, run);
   save_index();
-  last_run_ended_ = real_clock{}.now();
+  last_run_ended_ = now();
 }
 
 std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
@@ -285,7 +286,7 @@ std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
   ledger_.begin();
   ledger_.note_load();
   metrics_.add_run(plan.row, plan.repetition, *best);
-  last_run_ended_ = real_clock{}.now();
+  last_run_ended_ = now();
   return best;
 }
 
@@ -311,7 +312,7 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
     fail(plan, failure.what());
   }
   stop_servers();
-  last_run_ended_ = real_clock{}.now();
+  last_run_ended_ = now();
   return run;
 }
 
@@ -368,12 +369,12 @@ void runner::log(const std::string& line) {
 }
 
 bool runner::is_time_to_save() const {
-  return real_clock{}.now() >= next_save_;
+  return now() >= next_save_;
 }
 
 void runner::save(const std::string& name, const std::string& text) {
   constexpr int time_per_save = 10;
-  next_save_ = last_run_ended_ + time_per_save * (real_clock{}.now() - last_run_ended_);
+  next_save_ = last_run_ended_ + time_per_save * (now() - last_run_ended_);
   if (!folder_.save(name, text)) ledger_.note_error(name + " could not be written");
 }
 

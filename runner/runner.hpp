@@ -49,6 +49,8 @@ class runner {
   // Call it before conduct().
   void export_conclusion(conclusion_export how) { metrics_.set_conclusion_export(std::move(how)); }
 
+  const machine& host() const { return *context_.host; }
+  time_point now() const { return host().now(); }
   result_folder& folder() { return folder_; }
   command_ledger& ledger() { return ledger_; }
   static bool is_interrupted() { return interrupts() > 0; }
@@ -132,7 +134,7 @@ class runner {
   bool has_claimed_folder_ = false;
   bool is_started_ = false;
   bool is_finished_ = false;
-  time_point last_run_ended_ = real_clock{}.now();
+  time_point last_run_ended_ = now();
   time_point next_save_{};
   prometheus_export metrics_;
   live_report live_;

@@ -51,6 +51,7 @@ duration measure_idle_latency(const catalogue& known, resolved_target& where,
   request.job = latency_job(of.job);
   request.runs = folder;
   request.from = of.from;
+  request.host = of.host;
   request.probes = of.probes;
   duration latency{};
   try {

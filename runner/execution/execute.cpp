@@ -130,9 +130,9 @@ void show(const run_request& e, run::setup& s, std::atomic<bool>& seen_enough) {
 // The participants of a job, on this machine or on agents. Null if it runs in threads.
 std::unique_ptr<run::separate_pool> participants_of(const resolved_target& where,
                                                     const run::process_pool_setup& who,
-                                                    const real_clock& clock, agent_group* from) {
-  if (from != nullptr) return from->make_pool(who, where);
-  return make_participants(where, who, clock);
+                                                    const real_clock& clock, const run_request& e) {
+  if (e.from != nullptr) return e.from->make_pool(who, where);
+  return e.host->starts_processes() ? make_participants(where, who, clock) : nullptr;
 }
 
 option_values participant_options(const run_request& e, const option_values& options,
@@ -249,8 +249,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
 
   const real_clock clock;
-  const std::string run_id = new_run_id();
-  const auto injector = injector_for(where, e.job, run_id);
+  const std::string run_id = e.host->next_run_id();
+  const auto injector = e.host->starts_processes() ? injector_for(where, e.job, run_id) : nullptr;
   // With participants, this process's own requests are neither part of the load nor subject to its
   // faults.
   const bool apart = injector && e.job.participants > 0;
@@ -278,7 +278,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                                             .topology = where.topology,
                                             .paced = e.pacer != nullptr,
                                             .client_log = client_log};
-  const auto workers = participants_of(where, apart_setup, clock, e.from);
+  const auto workers = participants_of(where, apart_setup, clock, e);
   if (injector && workers) injector->bind(workers->control());
 
   run::setup s{.job = e.job,
@@ -306,8 +306,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
   return run_and_record(
-      e, s, local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options),
-      clock);
+      e, s, local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options));
 }
 
 }  // namespace lockmark::cli

@@ -48,6 +48,7 @@ struct run_request {
   // The findings of the command's earlier runs; null: this run probes the lock by itself.
   probe_memory* probes = nullptr;
   proxy_check check_proxy_is_used = nullptr;  // for a client on a tcp:// target; or null
+  machine* host = &this_machine();
 };
 
 struct executed {

@@ -45,8 +45,8 @@ class recorded_execution {
     if (e.gate != nullptr && s.participants == nullptr && s.job.faults.empty()) serve_gate();
   }
 
-  executed run(const real_clock& clock) {
-    run::result measured = measure(clock);
+  executed run() {
+    run::result measured = measure();
     executed done;
     done.folder = folder_->path();
     done.sent_to_gate = sent_to_gate_;
@@ -122,9 +122,9 @@ class recorded_execution {
     };
   }
 
-  run::result measure(const real_clock& clock) {
+  run::result measure() {
     try {
-      run::result measured = run::run_job(setup_, clock);
+      run::result measured = request_.host->measure(setup_);
       if (request_.exporter != nullptr) request_.exporter->end(measured);
       return measured;
     } catch (...) {
@@ -192,9 +192,8 @@ std::filesystem::path run_folder_of(const run_request& e, const std::string& run
   return e.runs / name;
 }
 
-executed run_and_record(const run_request& e, run::setup& s, const local::run_settings& settings,
-                        const real_clock& clock) {
-  return recorded_execution(e, s, settings).run(clock);
+executed run_and_record(const run_request& e, run::setup& s, const local::run_settings& settings) {
+  return recorded_execution(e, s, settings).run();
 }
 
 }  // namespace lockmark::cli

@@ -10,7 +10,6 @@ std::filesystem::path run_folder_of(const run_request& e, const std::string& run
 
 // Adds the callbacks that write the folder to `s`. `settings` are added to the description of the
 // servers, and replace facts of the same name. Throws as execute() does.
-executed run_and_record(const run_request& e, run::setup& s, const local::run_settings& settings,
-                        const real_clock& clock);
+executed run_and_record(const run_request& e, run::setup& s, const local::run_settings& settings);
 
 }  // namespace lockmark::cli

@@ -57,7 +57,8 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
 
 }  // namespace
 
-catalogue::catalogue() : workloads_(workloads::all()) {
+catalogue::catalogue(std::vector<lock_kind> extra_locks)
+    : locks_(std::move(extra_locks)), workloads_(workloads::all()) {
   for (const backend& b : backends::all) std::ranges::move(b.locks(), std::back_inserter(locks_));
   for (const auto& kinds :
        {exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {

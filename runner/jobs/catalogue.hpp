@@ -14,7 +14,8 @@ namespace lockmark::cli {
 
 class catalogue {
  public:
-  catalogue();
+  catalogue() : catalogue(std::vector<lock_kind>{}) {}
+  explicit catalogue(std::vector<lock_kind> extra_locks);
 
   const std::vector<lock_kind>& locks() const { return locks_; }
   const std::vector<workload_kind>& workloads() const { return workloads_; }

@@ -211,9 +211,8 @@ class capacity_command_run {
 
   void measure(std::size_t index, capacity::findings& found, std::optional<capacity_runs>& made) {
     capacity_row& row = rows_[index];
-    const real_clock clock;
     capacity::settings settings = settings_;
-    settings.elapsed_s = [&clock, began = clock.now()] { return to_seconds(clock.now() - began); };
+    settings.elapsed_s = [this, from = runner_.now()] { return to_seconds(runner_.now() - from); };
     settings.say = [this](const std::string& sentence) { runner_.log(sentence); };
     if (rows_.size() > 1) runner_.log("\n" + printable(row.label));
     resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));

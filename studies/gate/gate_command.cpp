@@ -307,6 +307,7 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
   if (!g.history.empty()) append(g.history, "");
   if (otava) check_input_size(g.history, max_result_bytes);
   gate_plan plan = plan_of(g);
+  if (!runs.host().starts_processes()) plan.in_process = true;
   label_hidden_sides(g, plan, runs.folder().index());
   // A resumed session needs the same order of the sides.
   if (g.load.seed.empty()) {

@@ -243,7 +243,7 @@ std::vector<std::string> table_maker::time_limit() const {
   const auto runs_left =
       static_cast<std::int64_t>(std::max(runs_in_all_, runs_begun_) - runs_begun_);
   const duration left =
-      static_cast<std::int64_t>(given_.runs_a_row()) * whole_preset - (real_clock{}.now() - began_);
+      static_cast<std::int64_t>(given_.runs_a_row()) * whole_preset - (runner_.now() - began_);
   const duration limit = std::clamp<duration>(left - runs_left * usual_run, 5s, 180s);
   return {fmt::format("stop.at_most={}s",
                       std::chrono::duration_cast<std::chrono::seconds>(limit).count())};

@@ -59,7 +59,7 @@ class table_maker {
   inject::fault_needs needs_;  // of all scenarios, which share their servers
   table_record table_;
   std::deque<active_row> rows_;
-  time_point began_ = real_clock{}.now();
+  time_point began_ = runner_.now();
   std::uint64_t runs_begun_ = 0;
   std::uint64_t runs_in_all_ = 0;  // as far as target names tell
 };

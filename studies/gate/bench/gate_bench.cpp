@@ -383,7 +383,7 @@ void gate_bench::end_pair(const report::recorded_run& candidate) {
 void gate_bench::show_progress(std::size_t pair) {
   const bool looks_worse = session_ && session_->is_far_worse_so_far();
   runner_.announce("gate", fmt::format("{}, {}: {}", place_text(pair),
-                                       time_left(to_seconds(real_clock{}.now() - began_)),
+                                       time_left(to_seconds(runner_.now() - began_)),
                                        looks_worse ? "the candidate looks much worse"
                                                    : "no clear difference yet"));
 }
@@ -399,7 +399,7 @@ gate::outcome gate_bench::measure() {
   if (plan_.stored.empty()) start(baseline_);
   runner_.ledger().begin();
   runner_.save_index();
-  began_ = real_clock{}.now();
+  began_ = runner_.now();
   runner_.log(fmt::format("seed {}", plan_.seed));
   while (!spoiled_ && (!session_ || session_->wants_more())) {
     replays_ = can_replay(session_ ? session_->pairs() + 1 : 1);
@@ -421,7 +421,7 @@ gate::outcome gate_bench::measure() {
   if (!session_) session_.emplace(std::vector<gate::metric>{});
   if (spoiled_ && candidate_failed_) session_->fail(*spoiled_);
   if (spoiled_ && !candidate_failed_) session_->spoil(*spoiled_);
-  return conclude(to_seconds(real_clock{}.now() - began_));
+  return conclude(to_seconds(runner_.now() - began_));
 }
 
 gate::outcome gate_bench::conclude(double took_s) const {
