@@ -1,0 +1,9 @@
+add_executable(simulated_lockmark main.cpp model_driver.cpp model_faults.cpp model_server.cpp
+  scheduler.cpp simulated_pool.cpp)
+target_link_libraries(simulated_lockmark PRIVATE lm_cli)
+target_compile_options(simulated_lockmark PRIVATE -O1)
+share_headers(simulated_lockmark library -O1)
+
+script_test(simulated_commands_test commands_test.py $<TARGET_FILE:simulated_lockmark>
+  LABELS server)
+add_dependencies(simulated_commands_test simulated_lockmark)

@@ -1,0 +1,181 @@
+// lockmark with a simulated machine. It takes the usual arguments, reads the model from world.json,
+// and writes what really happened in each run to RUN_ID.json. See README.md.
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include "harness/base/invariant.hpp"
+#include "harness/run/controller.hpp"
+#include "harness/run/guarding.hpp"
+#include "program/program.hpp"
+#include "runner/context.hpp"
+#include "runner/servers/resolved_target.hpp"
+#include "tests/simulation/model_faults.hpp"
+
+namespace lockmark::simulation {
+namespace {
+
+// Stands for the model until a run has its server.
+class late_driver final : public driver {
+ public:
+  task<description> prepare(loop& l, time_point by) override { return model->prepare(l, by); }
+  task<void> wipe(loop& l, time_point by) override { return model->wipe(l, by); }
+  task<server_counters> counters(loop& l, time_point by) override { return model->counters(l, by); }
+  task<std::unique_ptr<session>> open(loop& l, instance who, time_point by) override {
+    return model->open(l, std::move(who), by);
+  }
+
+  std::unique_ptr<driver> model;
+};
+
+class simulated_run {
+ public:
+  simulated_run(run::setup given, const json& world, simulated_clock& clock, std::uint32_t seed)
+      : setup_(std::move(given)),
+        world_(world),
+        workers_(static_cast<std::uint32_t>(std::max<std::uint64_t>(1, setup_.job.participants))),
+        time_(clock, seed),
+        main_(time_.add_process()),
+        server_(time_, world.at("locks").at(std::string(setup_.lock.name)), seed),
+        workload_(setup_.workload.make()),
+        guard_(setup_.job, setup_.lock, setup_.holders),
+        roles_{.job = setup_.job,
+               .what = *workload_,
+               .behind = setup_.behind,
+               .lock_has = setup_.lock.has,
+               .window = window_,
+               .run_id = setup_.run_id,
+               .guard = guard_.get(),
+               .has_steps = setup_.workload.has_steps},
+        pool_(time_, roles_, workers_),
+        faults_(server_, pool_) {
+    dynamic_cast<late_driver&>(setup_.behind).model =
+        driver_for(server_, time_, static_cast<std::uint32_t>(setup_.job.clients), workers_);
+    setup_.injector = &faults_;
+    setup_.make_admin = nullptr;
+    setup_.servers.reset();
+    setup_.measure_floor = [] { return run::floor_measurement{1e6, 500, 900}; };
+    setup_.on_window = [this, save = setup_.on_window](const run::result& so_far) {
+      save(so_far);
+      time_.at(time_.now(), [this] { start_trouble(); });
+    };
+  }
+
+  run::result measure() {
+    run::result r = run::blank_result(setup_);
+    r.workers = workers_;
+    run::run_controller controller(setup_, main_.events, pool_, window_, setup_.on_stuck);
+    time_.run(main_, controller.conduct(r));
+    // The readings of the real host say nothing about the simulated one.
+    r.harness_cpu = r.busiest_worker = r.self.steal = 0;
+    r.self.cpu_waiting.reset();
+    r.self.times_throttled = 0;
+    run::judge_run(r, 1);
+    if (world_.at("records") == true) save_record();
+    return r;
+  }
+
+  bool can_be_destroyed() const { return !pool_.has_deaths(); }
+
+ private:
+  void start_trouble() {
+    const time_point start = from_ns(window_.start_ns);
+    server_.window_began(start);
+    for (const json& stall : world_.at("stalls")) {
+      time_.stall_host(start + seconds_in(stall.at(0)), start + seconds_in(stall.at(1)));
+    }
+  }
+
+  void save_record() const {
+    const config::job& job = setup_.job;
+    std::ofstream(setup_.run_id + ".json")
+        << json{{"lock", setup_.lock.name},
+                {"window", to_seconds(duration{window_.end_ns - window_.start_ns})},
+                {"instances", job.instances},
+                {"clients", job.clients},
+                {"participants", workers_},
+                {"lease", to_seconds(job.lease)},
+                {"faults", faults_.record(from_ns(window_.start_ns))},
+                {"calls", server_.record()}};
+  }
+
+  run::setup setup_;
+  const json& world_;
+  const std::uint32_t workers_;
+  scheduler time_;
+  process& main_;
+  model_server server_;
+  const std::unique_ptr<workload> workload_;
+  run::window window_;
+  run::own_guard guard_;
+  const run::worker_setup roles_;
+  simulated_pool pool_;
+  model_faults faults_;
+};
+
+class simulated_machine final : public cli::machine {
+ public:
+  explicit simulated_machine(const json& world) : world_(world) {
+    clock_.advance(std::chrono::hours{1});
+  }
+
+  time_point now() const override { return clock_.now(); }
+  std::string next_run_id() override { return fmt::format("20000101000000{:04x}", ++runs_); }
+  bool starts_processes() const override { return false; }
+
+  cli::resolved_target reach(const std::string& target, const faults::fault_needs&) override {
+    cli::resolved_target model;
+    model.form = model.topology = cli::expected_form(target);
+    model.url = model.redacted = model.form + "://model.invalid";
+    return model;
+  }
+
+  run::result measure(const run::setup& s) override {
+    const std::uint32_t seed = (world_.at("seed").get<std::uint32_t>() * 1000) + runs_;
+    kept_.push_back(std::make_unique<simulated_run>(s, world_, clock_, seed));
+    run::result r = kept_.back()->measure();
+    if (kept_.back()->can_be_destroyed()) kept_.pop_back();
+    return r;
+  }
+
+ private:
+  const json& world_;
+  simulated_clock clock_;
+  std::uint32_t runs_ = 0;
+  std::vector<std::unique_ptr<simulated_run>> kept_;
+};
+
+std::vector<lock_kind> model_locks(const json& world) {
+  std::vector<lock_kind> all;
+  for (const auto& [name, settings] : world.at("locks").get_ref<const json::object_t&>()) {
+    features has = feature::lease | feature::renewable;
+    if (settings.at("order") != "poll") has = has | feature::server_wait;
+    all.push_back({.name = name,
+                   .summary = "a model",
+                   .has = has,
+                   .promises = safety::best_effort,
+                   .topologies = cli::backend_of(name),
+                   .algorithm = "a model",
+                   .options = {},
+                   .make = [](const driver_setup&) { return std::make_unique<late_driver>(); }});
+  }
+  return all;
+}
+
+}  // namespace
+}  // namespace lockmark::simulation
+
+int main(int argc, char** argv) try {
+  using namespace lockmark;
+  checks_invariants = true;
+  const auto world = simulation::json::parse(std::ifstream("world.json"));
+  simulation::simulated_machine host(world);
+  const cli::catalogue known(simulation::model_locks(world));
+  const cli::context instead{.known = known, .arguments = {}, .host = &host};
+  const int status = cli::run_program(argc, argv, &instead);
+  std::fflush(nullptr);
+  std::_Exit(status);  // the runs with killed workers cannot be destroyed
+} catch (const std::exception& e) {
+  std::fprintf(stderr, "cannot use world.json: %s\n", e.what());
+  return 2;
+}

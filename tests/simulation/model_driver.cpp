@@ -1,0 +1,94 @@
+// The client side of the model server.
+#include "harness/async/signal.hpp"
+#include "tests/simulation/model_server.hpp"
+
+namespace lockmark::simulation {
+namespace {
+
+class model_session final : public session {
+ public:
+  model_session(model_server& server, process& in, instance who, std::uint32_t first_client,
+                std::uint32_t participant)
+      : server_(server),
+        process_(in),
+        who_(std::move(who)),
+        first_client_(first_client),
+        participant_(participant) {}
+
+  task<outcome<grant>> acquire(request r) override { return lease(operation::acquire, r); }
+  task<outcome<grant>> renew(request r) override { return lease(operation::renew, r); }
+  task<outcome<nothing>> release(request r) override { return send(operation::release, r); }
+  bool alive() const override { return true; }
+  task<void> close() override { co_return; }
+  traffic sent() const override { return {.commands = calls_, .round_trips = calls_}; }
+
+ private:
+  task<outcome<grant>> lease(operation what, request r) {
+    const time_point valid_until = process_.events.now() + r.lease;
+    const outcome<nothing> reply = co_await send(what, r);
+    if (!reply.done()) co_return reply.without_value<grant>();
+    co_return grant{0, valid_until};
+  }
+
+  task<outcome<nothing>> send(operation what, request r) {
+    ++calls_;
+    signal replied(process_.events);
+    call& c =
+        server_.send({what, first_client_ + r.client, participant_, r, process_.events.now()});
+    c.on_reply = [this, &replied] {
+      replied.set();
+      process_.wake();
+    };
+    const bool is_in_time = co_await replied.wait_until(r.answer_by());
+    c.on_reply = nullptr;
+    c.returned = process_.events.now();
+    if (c.reply.in_doubt() || c.reply.refused(refusal::unavailable)) {
+      who_.on_error(is_in_time ? "model: connection failed" : "model: no reply");
+    }
+    co_return c.reply;
+  }
+
+  model_server& server_;
+  process& process_;
+  const instance who_;
+  const std::uint32_t first_client_;
+  const std::uint32_t participant_;
+  std::uint64_t calls_ = 0;
+};
+
+class model_driver final : public driver {
+ public:
+  model_driver(model_server& server, scheduler& time, std::uint32_t clients,
+               std::uint32_t participants)
+      : server_(server), time_(time), clients_(clients), participants_(participants) {}
+
+  task<description> prepare(loop& l, time_point) override {
+    controller_ = &l;
+    co_return description{};
+  }
+  task<void> wipe(loop&, time_point) override { co_return; }
+  task<server_counters> counters(loop&, time_point) override { co_return server_counters{}; }
+  task<std::unique_ptr<session>> open(loop& l, instance who, time_point) override {
+    const std::uint32_t first_client = who.number * clients_;
+    // The probes do not use the link of any participant.
+    const std::uint32_t link = &l == controller_ ? participants_ : who.number % participants_;
+    co_return std::make_unique<model_session>(server_, time_.process_of(l), std::move(who),
+                                              first_client, link);
+  }
+
+ private:
+  model_server& server_;
+  scheduler& time_;
+  const std::uint32_t clients_;
+  const std::uint32_t participants_;
+  const loop* controller_ = nullptr;
+};
+
+}  // namespace
+
+std::unique_ptr<driver> driver_for(model_server& server, scheduler& time, std::uint32_t clients,
+                                   std::uint32_t participants) {
+  return std::make_unique<model_driver>(server, time, clients, participants);
+}
+
+}  // namespace lockmark::simulation

@@ -1,0 +1,182 @@
+#include "tests/simulation/model_server.hpp"
+
+#include <algorithm>
+
+namespace lockmark::simulation {
+
+using faults::link_mode;
+
+model_server::model_server(scheduler& time, const json& settings, std::uint64_t seed)
+    : time_(time),
+      rtt_(seconds_in(settings.at("rtt"))),
+      service_(seconds_in(settings.at("service"))),
+      order_(settings.at("order")),
+      quota_(settings.at("quota")),
+      defect_(settings.at("defect")),
+      defect_kind_(defect_.is_null() ? "" : defect_.at("kind")),
+      random_(seed, 1),
+      defect_random_(seed, 2) {}
+
+call& model_server::send(call next) {
+  call& c = calls_.emplace_back(std::move(next));
+  const bool was_cut = links_[c.participant].was_cut || links_[everyone].was_cut;
+  if (link_is(c, link_mode::cut)) {
+    time_.at(time_.now() + rtt_, [&c] { finish(c, refusal::unavailable); });
+  } else if (was_cut && strikes("no_reconnect", c)) {
+    const duration failing = std::chrono::milliseconds{50};
+    time_.at(time_.now() + failing, [&c] { finish(c, doubt::connection_lost); });
+  } else {
+    travel(c, [this, &c] {
+      busy_until_ = std::max(busy_until_, time_.now()) + service_;
+      time_.at(busy_until_, [this, &c] { execute(c); });
+    });
+  }
+  return c;
+}
+
+bool model_server::link_is(const call& c, link_mode mode) {
+  return links_[c.participant].mode == mode || links_[everyone].mode == mode;
+}
+
+void model_server::travel(call& c, std::function<void()> arrive) {
+  const auto way = std::chrono::duration_cast<duration>(rtt_ * (0.45 + (random_.uniform01() / 10)));
+  time_.at(time_.now() + way + links_[c.participant].delay + links_[everyone].delay,
+           [this, &c, next = std::move(arrive)] { deliver(c, next); });
+}
+
+void model_server::deliver(call& c, std::function<void()> arrive) {
+  if (c.is_disconnected) return;
+  if (!link_is(c, link_mode::stall)) return arrive();
+  stalled_.emplace_back(&c, std::move(arrive));
+}
+
+void model_server::reply(call& c, outcome<nothing> how) {
+  travel(c, [&c, how] { finish(c, how); });
+}
+
+void model_server::finish(call& c, outcome<nothing> how) {
+  if (!c.on_reply) return;
+  c.reply = how;
+  std::exchange(c.on_reply, {})();
+}
+
+void model_server::set_link(std::uint32_t participant, link_mode mode, duration delay) {
+  link_state& link = links_[participant];
+  link = {mode, delay, link.was_cut || mode == link_mode::cut};
+  for (call& c : calls_) {
+    if (!link_is(c, link_mode::cut)) continue;
+    c.is_disconnected = true;
+    time_.at(time_.now(), [&c] { finish(c, doubt::connection_lost); });
+  }
+  for (auto& [c, arrive] : std::exchange(stalled_, {})) deliver(*c, std::move(arrive));
+}
+
+void model_server::lose_data() {
+  locks_.clear();
+}
+
+bool model_server::strikes(std::string_view kind, call& c) {
+  if (kind != defect_kind_ || !window_) return false;
+  const duration age = time_.now() - *window_;
+  if (age < seconds_in(defect_.at("start")) || age >= seconds_in(defect_.at("end"))) return false;
+  if (defect_.at("scope") == "key" && defect_.at("victim") != c.asked.key) return false;
+  if (defect_.at("scope") == "client" && defect_.at("victim") != c.client) return false;
+  if (defect_random_.uniform01() >= defect_.at("rate").get<double>()) return false;
+  c.was_wronged = true;
+  return true;
+}
+
+// A token bucket that holds a quarter of a second's worth.
+bool model_server::exceeds_quota() {
+  if (quota_ == 0) return false;
+  const time_point now = time_.now();
+  if (quota_used_until_ > now + std::chrono::milliseconds{250}) return true;
+  quota_used_until_ = std::max(quota_used_until_, now) + duration{std::llround(1e9 / quota_)};
+  return false;
+}
+
+void model_server::execute(call& c) {
+  if (strikes("hang", c)) {
+    return time_.at(window_.value_or(time_point{}) + seconds_in(defect_.at("end")),
+                    [this, &c] { execute(c); });
+  }
+  if (c.what == operation::acquire) return acquire(c);
+  const lock_state& lock = locks_[c.asked.key];
+  if (lock.owner != c.client) return reply(c, refusal::not_owner);
+  c.what == operation::renew ? lease_to(c) : release(c);
+}
+
+void model_server::acquire(call& c) {
+  if (strikes("error", c)) return reply(c, doubt::connection_lost);
+  if (exceeds_quota()) {
+    c.was_wronged = true;
+    return reply(c, refusal::busy);
+  }
+  const bool polls = order_ == "poll";
+  if (strikes("refuse", c)) {
+    if (polls) return reply(c, refusal::busy);
+    return time_.at(c.asked.deadline, [this, &c] { reply(c, refusal::deadline); });
+  }
+  lock_state& lock = locks_[c.asked.key];
+  if (!lock.owner || strikes("two_holders", c)) return lease_to(c);
+  c.was_wronged = c.was_wronged || lock.is_leaked;
+  if (polls) return reply(c, refusal::busy);
+  lock.waiters.push_back(&c);
+  time_.at(c.asked.deadline, [this, &c] {
+    if (std::erase(locks_[c.asked.key].waiters, &c) > 0) reply(c, refusal::deadline);
+  });
+}
+
+void model_server::release(call& c) {
+  lock_state& lock = locks_[c.asked.key];
+  if (strikes("leak", c) || strikes("stuck", c)) {
+    lock.is_leaked = true;
+    if (defect_kind_ == "stuck") lock.expires = time_point::max();
+    for (call* waiter : lock.waiters) waiter->was_wronged = true;
+    return reply(c, nothing{});
+  }
+  strikes("lose", c) ? reply(c, refusal::not_owner) : reply(c, nothing{});
+  free_key(c.asked.key);
+}
+
+void model_server::lease_to(call& c) {
+  const std::uint32_t key = c.asked.key;
+  lock_state& lock = locks_[key];
+  lock.owner = c.client;
+  lock.expires = time_.now() + c.asked.lease;
+  time_.at(lock.expires, [this, key] {
+    if (locks_[key].owner && locks_[key].expires <= time_.now()) free_key(key);
+  });
+  reply(c, nothing{});
+}
+
+void model_server::free_key(std::uint32_t key) {
+  lock_state& lock = locks_[key];
+  lock.owner.reset();
+  lock.is_leaked = false;
+  std::erase_if(lock.waiters, [](const call* c) { return c->is_disconnected; });
+  if (lock.waiters.empty()) return;
+  call* next = lock.waiters.front();
+  if (order_ == "lifo") next = lock.waiters.back();
+  if (order_ == "random") next = lock.waiters[random_.below(lock.waiters.size())];
+  std::erase(lock.waiters, next);
+  lease_to(*next);
+}
+
+// The columns are those of record.Call.
+json model_server::record() const {
+  constexpr std::array names{"acquire", "renew", "release"};
+  const auto seconds = [this](time_point t) { return to_seconds(t - window_.value_or(t)); };
+  json rows = json::array();
+  for (const call& c : calls_) {
+    const std::string_view ending = c.reply.done()      ? "done"
+                                    : c.reply.refused() ? name_of(c.reply.why_refused())
+                                                        : "doubt";
+    rows.push_back({names.at(static_cast<std::size_t>(c.what)), c.client, c.asked.key,
+                    seconds(c.sent), c.returned ? json(seconds(*c.returned)) : json(),
+                    seconds(c.asked.deadline), c.asked.joins, ending, c.was_wronged});
+  }
+  return rows;
+}
+
+}  // namespace lockmark::simulation

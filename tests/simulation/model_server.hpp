@@ -1,0 +1,105 @@
+// A lock server with leases, a network and at most one defect. It records every call.
+//
+// A request travels for about half a round trip, queues for the server's one thread, and takes
+// effect. A polling lock refuses a taken key at once, and the others queue the request until its
+// deadline. generator.py describes the settings.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "harness/driver.hpp"
+#include "harness/faults/link_mode.hpp"
+#include "harness/stats/random.hpp"
+#include "tests/simulation/scheduler.hpp"
+
+namespace lockmark::simulation {
+
+using json = nlohmann::json;
+
+inline duration seconds_in(const json& value) {
+  return duration{std::llround(1e9 * value.get<double>())};
+}
+
+enum class operation : std::uint8_t { acquire, renew, release };
+
+struct call {
+  operation what = operation::acquire;
+  std::uint32_t client = 0;  // counts over all instances
+  std::uint32_t participant = 0;
+  request asked;
+  time_point sent;
+  std::function<void()> on_reply{};  // empty once the client has stopped waiting
+  outcome<nothing> reply = doubt::deadline;
+  std::optional<time_point> returned{};
+  bool is_disconnected = false;
+  bool was_wronged = false;  // by the defect or the quota
+};
+
+class model_server {
+ public:
+  static constexpr std::uint32_t everyone = UINT32_MAX;
+
+  model_server(scheduler& time, const json& settings, std::uint64_t seed);
+
+  // The defect's times count from here.
+  void window_began(time_point at) { window_ = at; }
+  // The result stays valid as long as the server.
+  call& send(call next);
+
+  void set_link(std::uint32_t participant, faults::link_mode mode, duration delay = {});
+  void lose_data();
+
+  json record() const;
+
+ private:
+  struct lock_state {
+    std::optional<std::uint32_t> owner;
+    time_point expires;
+    bool is_leaked = false;
+    std::deque<call*> waiters;
+  };
+  struct link_state {
+    faults::link_mode mode = faults::link_mode::pass;
+    duration delay{};
+    bool was_cut = false;
+  };
+
+  bool link_is(const call& c, faults::link_mode mode);
+  void travel(call& c, std::function<void()> arrive);
+  void deliver(call& c, std::function<void()> arrive);
+  void reply(call& c, outcome<nothing> how);
+  static void finish(call& c, outcome<nothing> how);
+  bool strikes(std::string_view kind, call& c);
+  bool exceeds_quota();
+  void execute(call& c);
+  void acquire(call& c);
+  void release(call& c);
+  void lease_to(call& c);
+  void free_key(std::uint32_t key);
+
+  scheduler& time_;
+  const duration rtt_;
+  const duration service_;
+  const std::string order_;
+  const double quota_;  // acquires per second; 0: none
+  const json defect_;
+  const std::string defect_kind_;
+  stats::random_source random_;
+  stats::random_source defect_random_;
+  std::optional<time_point> window_;
+  time_point busy_until_{};
+  time_point quota_used_until_{};
+  std::deque<call> calls_;
+  std::map<std::uint32_t, lock_state> locks_;
+  std::map<std::uint32_t, link_state> links_;
+  std::vector<std::pair<call*, std::function<void()>>> stalled_;
+};
+
+// The sessions of this driver send their calls to the server.
+std::unique_ptr<driver> driver_for(model_server& server, scheduler& time, std::uint32_t clients,
+                                   std::uint32_t participants);
+
+}  // namespace lockmark::simulation
