@@ -71,7 +71,9 @@ std::vector<std::string> counted_topologies() {
 
 class counters_on : public testing::TestWithParam<std::string> {
  protected:
-  cost measured(const std::string& lock, const std::string& target) const {
+  // Returns what is wrong, or an empty text.
+  std::string measure(const json& row, const std::string& target) const {
+    const auto lock = row.at("lock").get<std::string>();
     std::filesystem::remove_all(dir_ / lock);
     std::vector<std::string> words{"run",   "uncontended",         "--on", target, "--quiet",
                                    "--out", (dir_ / lock).string()};
@@ -79,18 +81,20 @@ class counters_on : public testing::TestWithParam<std::string> {
          {fmt::format("lock={}", lock), fmt::format("stop.samples={}", grants),
           std::string("load.instances=1"), std::string("load.clients=1"),
           std::string("stop.duration=0s"), std::string("warmup=0s"), std::string("floor=0s"),
-          // An attempt that times out on a slow disk costs commands, too.
-          std::string("wait=30s"), fmt::format("stop.at_most={}s", at_most / 1s)}) {
+          // A call that times out on a slow disk or a stalled machine costs commands, too.
+          std::string("command_timeout=30s"), std::string("session_timeout=30s"),
+          std::string("give_up_after=60s"), std::string("wait=30s"),
+          fmt::format("stop.at_most={}s", at_most / 1s)}) {
       words.insert(words.end(), {"--set", set});
     }
     const ended e = run(dir_.path(), words, at_most + 30s);
-    EXPECT_TRUE(passed_or_noisy(e)) << lock;
-    if (!passed_or_noisy(e)) return {};
+    if (const auto passed = passed_or_noisy(e); !passed) return lock + ": " + passed.message();
     const json costs = read_json(only_folder(dir_ / lock) / "run.json").at("cost_per_acquire");
     const json& counted = costs.at("server_commands_per_grant");
-    return {costs.at("client_commands_per_grant").get<double>(),
-            costs.at("round_trips_per_grant").get<double>(),
-            counted.is_null() ? std::nullopt : std::optional(counted.get<double>())};
+    return difference(row,
+                      {costs.at("client_commands_per_grant").get<double>(),
+                       costs.at("round_trips_per_grant").get<double>(),
+                       counted.is_null() ? std::nullopt : std::optional(counted.get<double>())});
   }
   scratch dir_;
 };
@@ -115,11 +119,10 @@ TEST_P(counters_on, of_every_lock_are_what_they_were) {
   int measured_locks = 0;
   for (const json& lock : locks_for_servers()) {
     if (lock.at("topologies").front() != topology) continue;
-    const auto name = lock.at("lock").get<std::string>();
     // A stall of the machine can cost a command more, and then another time; a change always does.
     std::string found = "not measured";
     for (int n = 0; n < 3 && !found.empty(); ++n) {
-      found = difference(lock, measured(name, servers.target()));
+      found = measure(lock, servers.target());
     }
     EXPECT_EQ(found, "");
     ++measured_locks;

@@ -6,6 +6,7 @@
 #include <signal.h>
 
 #include <fstream>
+#include <map>
 #include <set>
 #include <sstream>
 
@@ -191,12 +192,18 @@ TEST_F(runs, become_a_page) {
       run(dir_.path(), with_settings(table, {"stop.samples=20", "stop.at_most=30s"}));
   EXPECT_TRUE(passed_or_noisy(made));
   const std::string of_table = read_text(fs::path(out()) / "report.html");
-  EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock"), HasSubstr("memory/try_lock"),
-                              HasSubstr("median of 5 runs")));
   std::vector<std::string> report{"report", "--format", "html"};
+  std::map<std::string, int> valid_runs;
   for (const auto& entry : fs::directory_iterator(out())) {
-    if (entry.is_directory()) report.push_back(entry.path());
+    if (!entry.is_directory()) continue;
+    report.push_back(entry.path());
+    const auto saved = read_json(entry.path() / "run.json");
+    if (saved["verdict"]["valid"] == true) ++valid_runs[saved["run"]["lock"]];
   }
+  // A stall of the machine makes such a short run INVALID, and the page then has to say so.
+  const bool lacks_runs = std::ranges::any_of(valid_runs, [](auto& n) { return n.second < 5; });
+  EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock"), HasSubstr("memory/try_lock"),
+                              HasSubstr(lacks_runs ? "of up to 5 runs" : "median of 5 runs")));
   const ended printed = run(dir_.path(), report);
   EXPECT_EQ(printed.status, 0) << printed.err;
   EXPECT_THAT(printed.out,

@@ -7,10 +7,19 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "environments"))
 from support import Case, main
 
 
+def blames_host(study):
+    return study.get("answer", {}).get("cause") == "load_generator"
+
+
 class Studies(Case):
     def answer_of(self, command):
-        done = self.call(*command.split(), "--on", "local:redis", "--format", "json",
-                         "--set", "wait=10s", "--set", "command_timeout=10s")
+        """A study that blames its host has no answer, so it is repeated."""
+        for attempt in range(3):
+            done = self.call(*command.split(), "--on", "local:redis", "--format", "json",
+                             "--set", "wait=30s", "--set", "command_timeout=30s",
+                             "--out", f"study-{attempt}")
+            if done.returncode != 3 or not blames_host(json.loads(done.stdout)):
+                break
         self.assertEqual(done.returncode, 0, done.text)
         return json.loads(done.stdout)
 
@@ -24,7 +33,8 @@ class Studies(Case):
 
     def test_capacity_confirms_a_low_rate(self):
         study = self.answer_of(
-            "capacity many_keys --keys unique --want 20/s --slo p50<900ms --cell 4s --require yes")
+            "capacity many_keys --keys unique --want 20/s --slo p50<900ms --cell 4s --budget 1m "
+            "--require yes")
         self.assertEqual(study["answer"]["verdict"], "YES")
 
 
@@ -36,6 +46,8 @@ class Failovers(Case):
             keys: one
             hold: 50ms
             lease: 5s
+            session_timeout: 30s
+            holder: careful
             warmup: 0s
             floor: 0s
             give_up_after: 90s
