@@ -137,6 +137,9 @@ count_cases() {
   if [ $((failures + skipped)) -gt 0 ]; then
     record_failure "$preset $program: failed cases: $failures, skipped cases: $skipped" \
       $((failures + skipped))
+    # The end of a long log is often all that a CI system shows.
+    grep -m 6 -E -A 1 '^(AssertionError|[A-Za-z]*Error: |  Actual: |Expected)' <<<"$xml" |
+      cut -c 1-300 | head -n 8 | sed 's/^/    /' >>"$scratch/failures" || true
   elif [ "$cases" -eq 0 ] ||
     ! grep -qs "<testcase name=\"$program\" .*status=\"run\"" "build/$preset/programs.xml"; then
     record_failure "$preset $program: crashed, timed out or failed outside a test case"
