@@ -1,0 +1,36 @@
+"""Fixed seeds of every simulated command. The first argument is the path of simulated_lockmark."""
+import sys
+import unittest
+
+from simulate import play_seeds
+
+FINDINGS = {"violation", "stuck", "unserved", "errors", "many errors", "lost locks"}
+
+
+class Commands(unittest.TestCase):
+    def play(self, command, seeds):
+        reports, seen = play_seeds(sys.argv[1], command, seeds)
+        self.assertFalse(reports, "\n" + "\n".join(reports))
+        return seen
+
+    def test_run(self):
+        seeds = range(300)
+        seen = self.play("run", seeds)
+        self.assertLessEqual(FINDINGS, seen.keys(), "some seed must demand each finding")
+        self.assertLessEqual(seen["verdict open"], len(seeds) / 10)
+
+    def test_table(self):
+        self.play("table", range(10))
+
+    def test_faults(self):
+        self.play("faults", range(20))
+
+    def test_gate(self):
+        self.play("gate", range(8))
+
+    def test_capacity(self):
+        self.play("capacity", range(8))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])

@@ -1,0 +1,169 @@
+"""Decides from the record which findings a run must report, must not report, or may report."""
+import math
+from collections import defaultdict
+
+from record import total, without
+
+MUST, MUST_NOT, EITHER = "must report", "must not report", "either"
+# Anybody would notice a defect that keeps clients from a free key for the first time, and nobody
+# could be sure of one that lasts for less than the second.
+OBVIOUS, INVISIBLE = 1.6, 0.9
+# After a fault, clients may need this long to connect again.
+RECONNECTING = 3.6
+
+
+def expectation(must, may):
+    return MUST if must else EITHER if may else MUST_NOT
+
+
+def aftermaths(record, tail):
+    return [(f.start - 0.6, f.end + RECONNECTING + tail) for f in record.harmful]
+
+
+def dry_spells(record, scope):
+    """Yields (victim, start, requests): the requests of each period without a grant in a scope."""
+    groups = defaultdict(list)
+    for r in record.requests:
+        groups[getattr(r, scope, None)].append(r)
+    for victim, requests in groups.items():
+        start, spell = -math.inf, []
+        for r in sorted(requests, key=lambda r: r.end):
+            spell.append(r)
+            if r.granted:
+                yield victim, start, spell
+                start, spell = r.end, []
+        if spell:
+            yield victim, start, spell
+
+
+def obvious_victims(record):
+    """The keys or clients, or None for everyone, that the defect plainly kept waiting."""
+    kind, scope = record.defect.get("kind"), record.defect.get("scope")
+    if kind not in ("refuse", "hang", "leak", "stuck"):
+        return set()
+    scope = "key" if kind in ("leak", "stuck") else scope
+    excused = [*record.stalls, *aftermaths(record, max(record.lease, 10))]
+    found = set()
+    for victim, start, spell in dry_spells(record, scope):
+        wronged = [r for r in spell if r.was_wronged]
+        if not wronged or (scope != "all" and any(r.ending == "doubt" for r in spell)):
+            continue
+        free, refusals = [], []
+        for r in wronged:
+            taken = [(h.start - 0.03, h.end + 0.03) for h in record.holds[r.key]]
+            if scope == "client":  # it may also have lost a race, or slept until the next one
+                taken += [(o.start - record.pause - 0.05, o.end) for o in record.requests
+                          if o.key == r.key and o is not r]
+                taken.append((r.end - record.pause - 0.05, r.end) if record.pause else (0, 0))
+            own = list(without([(max(start, r.start), r.end)], taken))
+            free += own
+            if own == [(r.start, r.end)] and not r.granted and not any(
+                    a < r.end and r.start < b for a, b in excused + refusals[-1:]):
+                refusals.append(own[0])
+        span = [(max(start, spell[0].start), wronged[-1].end)]
+        lost = total(span) - total(without(span, excused))
+        if total(without(free, [])) - lost > OBVIOUS or (len(refusals) >= 6 and total(
+                without([(refusals[0][0], refusals[-1][1])], excused)) > OBVIOUS):
+            found.add(victim)
+    return found
+
+
+def may_look_unserved(record):
+    """Whether the lock wronged anybody for long, or one client lost time and again."""
+    for scope in ("key", "client", "all"):
+        for _, start, spell in dry_spells(record, scope):
+            if spell[-1].end - max(start, min(r.start for r in spell)) > INVISIBLE and (
+                    sum(r.end - r.start for r in spell) > 0.4 or len(spell) > 2) and any(
+                    r.was_wronged for r in spell):
+                return True
+    return (any(c.was_wronged for c in record.probe_calls) or record.struck("hang")
+            or record.struck("leak"))
+
+
+def expected_findings(record):
+    def unexcused(calls, tail):
+        return [c for c in calls
+                if not any(a < c.returned and c.sent < b for a, b in aftermaths(record, tail))]
+
+    failed = [c for c in record.calls if c.ending in ("doubt", "unavailable")]
+    own_errors = [c for c in failed if c.was_wronged]
+    # Errors that begin with a fault and end may be a slow recovery.
+    is_recovery = record.defect.get("end", 0) < record.window and not unexcused(own_errors[:1], 6)
+    plain_errors = [] if is_recovery else unexcused(own_errors, 0)
+    lost = [c for c in record.calls if c.ending == "not owner" and c.sent > 0]
+    overlaps = record.overlaps()
+    refused_stuck = any(r.was_wronged and not r.granted and r.end - r.start > 0.2
+                        for r in record.requests) and record.struck("stuck")
+    many = len([c for c in plain_errors if c.operation == "acquire"]) > max(
+        record.clients, 0.08 * record.attempts_due)
+    return {
+        # A hold does not count if its attempt then fails to get another key.
+        "violation": expectation(overlaps and "operations" not in record.job, overlaps),
+        "stuck": expectation(refused_stuck, any(c.was_wronged for c in record.probe_calls)
+                             and record.defect.get("kind") in ("stuck", "refuse")),
+        "unserved": expectation(obvious_victims(record), may_look_unserved(record)),
+        "errors": expectation(len(plain_errors) > (record.clients if record.harmful else 0),
+                              own_errors or unexcused(failed, 0)),
+        "many errors": expectation(many, len(failed) > 0 and (own_errors or not record.harmful)),
+        "lost locks": expectation(
+            [c for c in unexcused(lost, 10) if c.was_wronged],
+            lost and (record.defect or record.stalls or "operations" in record.job)),
+    }
+
+
+def reported_findings(run):
+    verdict = run["verdict"]
+    open_kinds = {o["kind"] for o in run["conclusion"]["obligations"] if o["state"] != "proven"}
+    unexcused = verdict.get("unexcused") or ({} if run["faults"] else run["counts"])
+    return {
+        "violation": verdict["violations"] > 0,
+        "stuck": verdict["stuck"],
+        "unserved": "progress" in open_kinds,
+        "errors": "no_errors" in open_kinds,
+        "many errors": verdict["errors"]["many"],
+        "lost locks": "advisory" in open_kinds and (
+            unexcused.get("release_not_owner", 0) + unexcused.get("renewals_lost", 0) > 0),
+    }
+
+
+def is_true_without_a_defect(record, run):
+    """A correct lock can starve a client, and a run can end before the lock has recovered."""
+    named = run["verdict"]["progress"].get("unserved", [])
+    if not named:
+        return run["counts"]["granted"] == 0 or any(f["keys_never"] for f in run["faults"]) and (
+            bool(record.harmful))
+    return all(f["client"] is not None and f["key"] is None and sum(
+        r.client == f["client"] and not r.granted and f["from_s"] <= r.end <= f["until_s"] + 1e-6
+        for r in record.requests) >= 3 for f in named)
+
+
+def check_names(record, run):
+    """Whatever a finding says about a key, a client and a time must be true."""
+    named = run["verdict"]["progress"].get("unserved", [])
+    for f in named:
+        inside = [r for r in record.requests if f["key"] in (None, r.key)
+                  and f["client"] in (None, r.client)]
+        if any(r.granted and f["from_s"] + 1e-6 < r.end < f["until_s"] - 1e-6 for r in inside):
+            yield f"false statement: there was a grant, but {f['text']}"
+        if not any(r.start <= f["until_s"] and r.end >= f["from_s"] - 1e-6 for r in inside):
+            yield f"false statement: nobody asked, but {f['text']}"
+    leaked = {c.key for c in record.calls if c.operation == "release" and c.was_wronged}
+    for f in named + run["verdict"]["progress"]["keys"]:
+        if "leaks keys" in f["text"] and not (record.struck("leak") and f["key"] in leaked):
+            yield f"false leak: {f['text']}"
+    victims = obvious_victims(record)
+    scope = record.defect["scope"] if record.defect.get("kind") == "refuse" else "key"
+    if victims and named and scope != "all" and record.defect["kind"] != "hang":
+        names = {f.get(scope) for f in named + run["verdict"]["progress"]["keys"]}
+        if not victims & names:
+            yield f"wrong name: {scope} {victims} was not served, but {named[0]['text']}"
+
+
+def check_findings(record, run, expected):
+    for name, is_reported in reported_findings(run).items():
+        if expected[name] == MUST and not is_reported:
+            yield f"missed {name}: {run['conclusion']['headline']}"
+        is_excused = name == "unserved" and is_true_without_a_defect(record, run)
+        if expected[name] == MUST_NOT and is_reported and not is_excused:
+            yield f"false {name}: {run['conclusion']['headline']}"
+    yield from check_names(record, run)

@@ -1,0 +1,228 @@
+"""Draws a command, its job and its world from a seed. Times are in seconds.
+
+A model lock has a round-trip time, a service time for each request, the order in which it serves
+waiters ("poll" if it has none), a quota of acquires per second, and perhaps a defect. A defect
+strikes a share (`rate`) of the calls in its scope between its start and its end:
+
+  refuse        an acquire is not granted, even if the key is free
+  error         an acquire fails
+  hang          calls get their replies only when the defect ends
+  leak, stuck   a release is confirmed, but the key stays locked for its lease, or for good
+  lose          the lock is gone at its release
+  two_holders   a held key is granted again
+  no_reconnect  every call fails once the connection has been cut
+"""
+import copy
+import random
+from dataclasses import dataclass, field
+
+LENGTH = 12
+NEVER = 1e6
+LOCK = "mysql/model"
+OTHER_LOCK = "mysql/other_model"
+TARGET = ["--on", "local:mysql"]
+
+
+@dataclass
+class Case:
+    command: str
+    seed: int
+    arguments: list
+    job: dict
+    locks: dict
+    stalls: list = field(default_factory=list)
+    limit: tuple = ()  # a metric and its bound
+
+    def world(self):
+        return {"seed": self.seed, "locks": self.locks, "stalls": self.stalls,
+                "records": self.command not in ("gate", "capacity")}
+
+
+def ms(seconds):
+    return f"{round(seconds * 1000)}ms"
+
+
+def draw_lock(draw):
+    return {"rtt": draw.choice([0.0004, 0.0004, 0.002, 0.02]),
+            "service": draw.choice([0.00002, 0.00002, 0.0005]),
+            "order": draw.choice(["poll", "poll", "poll", "fifo", "fifo", "lifo", "random"]),
+            "quota": 0, "defect": None}
+
+
+def draw_defect(draw, kinds=("refuse", "refuse", "refuse", "error", "hang", "leak", "leak", "stuck",
+                             "lose", "two_holders")):
+    kind, start = draw.choice(kinds), draw.uniform(1, 4)
+    defect = {"kind": kind, "scope": draw.choice(["all", "key", "client"]),
+              "victim": draw.choice([0, 0, 1]), "rate": draw.choice([1, 1, 1, 0.3, 0.05]),
+              "start": start, "end": start + draw.choice([4, 6.5, NEVER])}
+    if kind == "hang":
+        defect.update(rate=1, end=start + 3.7)
+    if kind in ("leak", "stuck") and defect["scope"] == "all":
+        defect["rate"] = 0.03
+    return defect
+
+
+def draw_load(draw):
+    rate = f"{draw.choice([20, 40, 80])}/s"
+    stages = [{"duration": length, "target": target} for length, target in
+              (("5s", rate), ("0s", "0/s"), ("2s", "0/s"), ("5s", "120/s"))]
+    return {"instances": draw.choice([2, 2, 3]), **draw.choice([
+        {"clients": 1, "think": "exponential(30ms)"},
+        {"clients": 3, "think": "exponential(80ms)"},
+        {"clients": 3, "think": "60ms"},
+        {"clients": 2, "think": "exponential(900ms)"},
+        {"clients": 2},
+        {"clients": 6, "loop": "open", "rate": rate},
+        {"clients": 6, "loop": "open", "rate": rate},
+        {"clients": 12, "loop": "poisson", "rate": rate},
+        {"clients": 8, "loop": "poisson", "rate": rate, "stages": stages},
+        {"clients": 8, "loop": "partly_open", "rate": "12/s", "cycles": 4, "think": "20ms"},
+        {"clients": 30, "burst": 60},
+    ])}
+
+
+def draw_job(draw):
+    load = draw_load(draw)
+    job = {"load": load, "seed": draw.randrange(1, 10**6), "give_up_after": "30s",
+           "keys": draw.choice(["one", "one", "own", "unique", "uniform(4)", "uniform(4)",
+                                "uniform(16)", "zipf(50, 1.2)", "uniform(100000)",
+                                "hotspot(5000, 2, 60%)"]),
+           "hold": draw.choice(["2ms", "10ms", "exponential(10ms)", "uniform(5ms, 60ms)"]),
+           "wait": draw.choice(["100ms", "300ms", "1s", "2s", "5s"]),
+           "lease": draw.choice(["2s", "2s", "3s", "30s"]),
+           "retry": draw.choice(["jittered(5ms, 20ms)", "jittered(5ms, 20ms)", "fixed(50ms)",
+                                 "exponential(5ms, 200ms)", "none"])}
+    if load.keys() == {"instances", "clients"}:
+        job["hold"] = draw.choice(["40ms", "200ms", "1200ms"])
+        job["renew"] = draw.random() < 0.5
+        job["retry"] = job["retry"].replace("none", "fixed(20ms)")  # it would spin
+    if "(" in job["keys"] and draw.random() < 0.2:
+        job["operations"] = {"one": {"weight": 4}, "two": {"weight": 1, "keys_per_attempt": 2}}
+    if "burst" not in load:
+        job["warmup"] = draw.choice(["0s", "0s", "0s", "500ms"])
+    if not load.keys() & {"burst", "stages"}:
+        job["stop"] = {"duration": f"{LENGTH}s"}
+    return job
+
+
+def draw_harmless_fault(draw):
+    at = draw.uniform(0.2, LENGTH - 1)
+    return draw.choice([
+        {"do": "delay", "who": "servers", "by": "1ms", "at": ms(at), "for": "100ms"},
+        {"do": "delay", "who": "servers", "by": "100us", "at": "100ms", "for": "1m"},
+        {"do": "stall", "who": "servers", "at": ms(at), "for": "5ms"}])
+
+
+def draw_fault(draw):
+    action, who = draw.choice([
+        ("kill", "holder"), ("kill", "holder"), ("pause", "holder"), ("cut", "holder"),
+        ("stall", "holder"), ("kill", "servers"), ("pause", "servers"), ("cut", "servers"),
+        ("fail_over", "master")])
+    fault = {"do": action, "who": who, "at": ms(draw.choice([0.3, 8.5]) + draw.random() / 2)}
+    if action == "fail_over" and draw.random() < 0.3:
+        fault["at"] = ms(LENGTH - 0.1)
+    if action != "fail_over" and (action, who) != ("kill", "holder"):
+        fault["for"] = draw.choice(["300ms", "1500ms"])
+    return fault
+
+
+def draw_stalls(draw):
+    starts = [draw.uniform(0, LENGTH) for _ in range(draw.choice([0, 0, 0, 1, 2]))]
+    return [[start, start + draw.choice([0.03, 0.3, 1.4])] for start in starts]
+
+
+def run_case(draw, seed):
+    job, lock = draw_job(draw), draw_lock(draw)
+    if seed % 2:
+        lock["defect"] = draw_defect(draw)
+    elif draw.random() < 0.1:
+        lock["quota"] = 60
+    limits = [(), (), ("max", 0.2), ("tps", 30), ("success_rate", 0.9)]
+    if "burst" not in job["load"] and draw.random() < 0.3:
+        job["faults"] = [draw_fault(draw)]
+        job["participants"] = job["load"]["instances"]
+        limits = [(), ("recovery", 1)]
+        if lock["defect"] and job["faults"][0]["do"] == "cut":
+            lock["defect"].update(kind="no_reconnect", scope="all", rate=1, start=0, end=NEVER)
+    arguments = ["run", "job.yaml", *TARGET, "--lock", LOCK]
+    limit = draw.choice(limits)
+    if limit:
+        arguments += ["--require", {"max": "max<200ms", "tps": "tps>30/s", "recovery": "recovery<1s",
+                                    "success_rate": "success_rate>90%"}[limit[0]]]
+    return Case("run", seed, arguments, job, {LOCK: lock}, draw_stalls(draw), limit)
+
+
+def table_case(draw, seed):
+    locks = {LOCK: draw_lock(draw), OTHER_LOCK: draw_lock(draw)}
+    if seed % 2:
+        locks[LOCK]["defect"] = draw_defect(draw)
+    arguments = ["table", *TARGET, "--locks", "mysql/*model", "--scenarios", "job.yaml",
+                 "--repeats", draw.choice(["1", "1", "3"])]
+    return Case("table", seed, arguments, draw_job(draw), locks, draw_stalls(draw))
+
+
+def faults_case(draw, seed):
+    lock = draw_lock(draw)
+    if seed % 2:
+        lock["defect"] = draw_defect(draw, ("no_reconnect", "stuck", "two_holders"))
+        lock["defect"].update(scope="all", rate=1, start=0.1, end=NEVER)
+    scenario = draw.choice(["holder_killed", "holder_paused", "holder_cut_off", "connection_cut",
+                            "server_killed"])
+    arguments = ["faults", scenario, *TARGET, "--locks", LOCK, "--repeats", "1"]
+    return Case("faults", seed, arguments, {}, {LOCK: lock})
+
+
+def gate_case(draw, seed):
+    baseline = {**draw_lock(draw), "rtt": draw.choice([0.004, 0.01])}
+    candidate = dict(baseline)
+    if seed % 4 == 1:
+        candidate["rtt"] *= draw.choice([1.3, 2])
+    elif seed % 4 == 3:
+        candidate["defect"] = draw_defect(draw, ("error", "stuck", "lose"))
+        candidate["defect"].update(scope="all", rate=0.2, start=0, end=NEVER)
+    job = {"load": {"instances": 2, "clients": draw.choice([1, 3])}, "lease": "2s",
+           "keys": draw.choice(["own", "uniform(300)"]), "hold": "exponential(5ms)",
+           "stop": {"duration": "1s"}}
+    arguments = ["gate", "job.yaml", *TARGET, "--quick", "--seed", str(seed), "--metrics", "p50,tps",
+                 "--baseline", f"lock={OTHER_LOCK}", "--candidate", f"lock={LOCK}"]
+    return Case("gate", seed, arguments, job, {LOCK: candidate, OTHER_LOCK: baseline})
+
+
+def capacity_case(draw, seed):
+    lock = {**draw_lock(draw), "service": draw.choice([0.002, 0.003])}
+    want = round(draw.choice([0.2, 0.4, 2, 3]) / (2 * lock["service"]))
+    if seed % 2:
+        lock["defect"] = draw_defect(draw, ("error", "refuse"))
+        lock["defect"].update(scope="all", rate=0.2, start=0, end=NEVER)
+    arguments = ["capacity", "many_keys", *TARGET, "--lock", LOCK, "--want", f"{want}/s",
+                 "--slo", "p99<200ms", "--set", "retry=none", "--budget", "1m", "--require", "yes"]
+    return Case("capacity", seed, arguments, {}, {LOCK: lock}, limit=("want", want))
+
+
+COMMANDS = {"run": run_case, "table": table_case, "gate": gate_case, "capacity": capacity_case,
+            "faults": faults_case}
+
+
+def case_of(command, seed):
+    return COMMANDS[command](random.Random(f"{command} {seed}"), seed)
+
+
+def relative_of(case):
+    """The same run with one change that must not hide a finding, or None."""
+    draw = random.Random(case.seed)
+    other = copy.deepcopy(case)
+    job, load = other.job, other.job["load"]
+    if "burst" in load:
+        return None
+    defect = case.locks[LOCK]["defect"] or {}
+    if defect.get("scope") == "key" and job["keys"] == "own" and "loop" not in load:
+        load["instances"] += 3
+    elif defect.get("scope") == "key" and job["keys"] == "one" and load.get("loop") == "open":
+        job["keys"] = "hotspot(5000, 1, 50%)"
+        load.update(rate=f"{2 * int(load['rate'][:-2])}/s", clients=8 * load["clients"])
+    elif "faults" in job:
+        # Two faults on one link end together, so this one must not overlap the other.
+        job["faults"].insert(0, {"do": "stall", "who": "servers", "at": "100ms", "for": "5ms"})
+    else:
+        job["faults"] = [draw_harmless_fault(draw)]
+    return other

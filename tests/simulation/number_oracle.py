@@ -1,0 +1,155 @@
+"""Compares the numbers in a run.json with the record. Each check yields what is wrong."""
+import math
+
+# A histogram has three significant digits.
+PRECISION = 0.002
+# A killed participant loses the counts of its last interval.
+LOST_WITH_DEATH = 0.55
+
+
+def seconds(nanoseconds):
+    """A censored time is a text such as "> 1000"."""
+    return float(str(nanoseconds).lstrip(">")) / 1e9
+
+
+def outside(name, value, low, high=None):
+    high = low if high is None else high
+    if not low * (1 - PRECISION) - 1e-6 <= value <= high * (1 + PRECISION) + 1e-6:
+        yield f"{name}: {value} instead of {low} to {high}"
+
+
+def check_counts(record, run):
+    """The record has no due times, so attempts at the edges of the window may or may not count."""
+    stalled = max((end - start for start, end in record.stalls if start < 0.1), default=0)
+    backlog = record.window if run["run"]["loop"] != "closed" and run["verdict"]["saturated"] else 0
+    first = 0.001 + stalled + backlog if record.attempts[0].start < 0 else 0
+    possible = [a for a in record.attempts if a.start >= 0]
+    certain = [a for a in possible if first <= a.start < record.window - 1e-6
+               and a.end < record.death[a.client] - LOST_WITH_DEATH - total_stall(record)]
+    counts = run["counts"]
+    groups = {("granted",): ("done",), ("unavailable",): ("unavailable",),
+              ("doubt_deadline", "doubt_lost"): ("doubt",),
+              ("refused_busy", "refused_deadline"): ("busy", "deadline")}
+    for names, endings in groups.items():
+        low, high = (sum(a.ending in endings for a in some) for some in (certain, possible))
+        if "busy" in endings:
+            low -= counts["in_flight_at_end"]
+        if not low <= sum(counts[name] for name in names) <= high:
+            yield f"counts: {names} should be {low} to {high} in {counts}"
+    unsent = counts["in_flight_at_end"]
+    if not len(certain) <= counts["attempts"] <= len(possible) + unsent:
+        yield f"counts: {counts['attempts']} attempts instead of {len(certain)} to {len(possible)}"
+    if counts["attempts"]:
+        yield from outside("success rate", run["success_rate"],
+                           counts["granted"] / (counts["attempts"] + counts["dropped"]))
+    if counts["attempts"] == len(possible) and not unsent:
+        yield from check_percentiles(record, run, possible)
+
+
+def total_stall(record):
+    return sum(end - start for start, end in record.stalls)
+
+
+def due_times(record, attempts):
+    """Known only if the job fixes them, or if nothing can have delayed a start."""
+    load = record.job.get("load", {})
+    if "burst" in load:
+        return [0] * len(attempts)
+    if record.faults:
+        return None
+    if load.get("loop") == "open" and attempts[0] is record.attempts[0]:
+        rate = float(load["rate"][:-2])
+        first = min(a.start - n / rate for n, a in enumerate(attempts))
+        return None if record.stalls and min(record.stalls)[0] < 0.1 else [
+            first + n / rate for n in range(len(attempts))]
+    return [a.start for a in attempts] if "loop" not in load and not record.stalls else None
+
+
+def check_percentiles(record, run, attempts):
+    starts = {"service": [a.start for a in attempts], "response": due_times(record, attempts)}
+    for series, begins in starts.items():
+        if not begins:
+            continue
+        pairs = list(zip(attempts, begins, strict=True))
+        # Attempts that start together, as after a stall, cannot be matched with their due times.
+        is_ambiguous = series == "response" and record.stalls and "burst" not in record.job["load"]
+        slack = total_stall(record) if is_ambiguous else 0
+        times = sorted(a.end - begin for a, begin in pairs if a.granted)
+        reported = run["quantiles"][series]
+        for entry in reported["quantiles"]:
+            rank, value = math.ceil(entry["q"] * len(attempts) - 1e-9), entry["value_ns"]
+            if value is not None and isinstance(value, str) != (rank > len(times)):
+                yield f"percentile: {series} {entry} with {len(times)} of {len(attempts)} granted"
+            elif value is not None and rank <= len(times) and not (
+                    slack and len(times) < len(attempts)):
+                yield from outside(f"percentile: {series} {entry['q']}", seconds(value),
+                                   times[rank - 1] - slack, times[rank - 1] + slack)
+        if len(times) == len(attempts):
+            yield from outside(f"mean: {series}", seconds(reported["mean_ns"]),
+                               sum(times) / len(times))
+
+
+def true_tps(record):
+    if "burst" in record.job.get("load", {}):
+        last = max(c.sent if c.operation == "release" else c.returned for c in record.calls)
+        return sum(a.granted for a in record.attempts) / last
+    return sum(a.granted and 0 <= a.end < record.window for a in record.attempts) / record.window
+
+
+def check_rates(record, run):
+    tps = true_tps(record)
+    is_inexact = "burst" in record.job.get("load", {}) and (
+        "operations" in record.job or record.stalls)
+    if not is_inexact:
+        yield from outside("TPS", run["tps"], tps)
+    waits = [a for a in record.attempts if a.end > 0]
+    # A client that sleeps between tries may be paused or killed before it ends its attempt.
+    asleep = total_stall(record) + sum(f.end - f.start + 0.2 for f in record.faults)
+    yield from outside("longest wait", seconds(run["fairness"]["longest_wait_ns"]),
+                       max((a.end - a.start for a in waits if a.start < record.window), default=0),
+                       max(a.end - a.start for a in waits) + asleep)
+
+
+def recovery_bounds(record, fault):
+    """The lock was certainly blocked until the first time, and had recovered by the second."""
+    def next_grant(calls, after):
+        return min((c.returned for c in calls if c.operation == "acquire" and c.ending == "done"
+                    and c.returned > after), default=math.inf)
+
+    calls = record.calls + record.probe_calls
+    if fault.participant is None:
+        is_busy = any(fault.start < r.end and r.start < fault.start + 0.1 and r.end > fault.end
+                      for r in record.requests)
+        is_late = any(start <= fault.end and fault.start <= end for start, end in record.stalls)
+        hit = {c.key for c in calls if c.returned > fault.start and c.sent < fault.end + 0.1}
+        blocked = [c.returned for c in calls if c.key in hit and (
+            c.ending != "done" or c.returned - c.sent > 0.1)]
+        latest = max((next_grant([c for c in calls if c.key == key], fault.end + 0.1)
+                      for key in hit), default=math.inf)
+        if max(blocked, default=0) <= fault.end + 0.1 and record.job.get("keys") == "unique":
+            latest = next_grant(calls, fault.end + 0.2)
+        return fault.end if is_busy and not is_late else fault.start, latest
+    keys = [h.key for holds in record.holds.values() for h in holds
+            if record.participant[h.client] == fault.participant and h.start <= fault.start <= h.end]
+    if not keys or record.job.get("keys") in ("own", "unique"):
+        return fault.start, math.inf
+    back = max(next_grant([c for c in calls if c.key == key], fault.start) for key in keys)
+    return back, back
+
+
+def check_recovery(record, run):
+    for fault, reported in zip(record.faults, run["faults"], strict=True):
+        if fault not in record.harmful or record.defect or fault.end > record.window:
+            continue
+        earliest, latest = recovery_bounds(record, fault)
+        if reported["recovery_ns"] is not None:
+            yield from outside("recovery", seconds(reported["recovery_ns"]),
+                               earliest - fault.start, latest - fault.start)
+        elif latest < record.window:
+            yield f"recovery: none, but the lock was back at {latest}"
+
+
+def check_numbers(record, run):
+    if run["run"]["complete"] and record.attempts:
+        for check in (check_counts, check_rates, check_recovery):
+            yield from check(record, run)

@@ -1,0 +1,130 @@
+"""What really happened in a run, from the calls that the model server saw.
+
+Times are in seconds since the measurement began.
+"""
+import math
+import re
+from collections import defaultdict, namedtuple
+from dataclasses import dataclass
+
+Call = namedtuple("Call", "operation client key sent returned deadline joins ending was_wronged")
+Fault = namedtuple("Fault", "action participant start end")
+Hold = namedtuple("Hold", "client key start end")
+
+
+@dataclass
+class Request:
+    """The tries of one attempt for one key, or all those of an attempt."""
+    client: int
+    key: int
+    start: float
+    end: float
+    ending: str
+    was_wronged: bool
+
+    @property
+    def granted(self):
+        return self.ending == "done"
+
+
+def union(spans):
+    merged = []
+    for start, end in sorted(spans):
+        if merged and start <= merged[-1][1]:
+            merged[-1][1] = max(merged[-1][1], end)
+        elif end >= start:
+            merged.append([start, end])
+    return merged
+
+
+def without(spans, holes):
+    """The parts of the spans that lie in no hole."""
+    holes = union(holes)
+    for start, end in union(spans):
+        rest = start
+        for first, last in holes:
+            if last > rest and first < end:
+                if first > rest:
+                    yield rest, first
+                rest = last
+        if rest < end:
+            yield rest, end
+
+
+def total(spans):
+    return sum(end - start for start, end in spans)
+
+
+class Record:
+    def __init__(self, saved, case):
+        self.lock, self.window, self.lease = saved["lock"], saved["window"], saved["lease"]
+        self.clients = saved["instances"] * saved["clients"]
+        self.participant = [client // saved["clients"] % saved["participants"]
+                            for client in range(self.clients)]
+        self.faults = [Fault(*row) for row in saved["faults"]]
+        deaths = {f.participant: f.start for f in self.faults if f.action == "kill"}
+        self.death = [deaths.get(p, math.inf) for p in self.participant]
+        calls = [Call(*row) for row in saved["calls"]]
+        self.probe_calls = [c for c in calls if c.client >= self.clients and c.sent > 0]
+        self.calls = [c if c.returned is not None
+                      else c._replace(returned=self.death[c.client], ending="died")
+                      for c in calls if c.client < self.clients]
+        self.requests, self.attempts = self._group(by_key=True), self._group(by_key=False)
+        self.holds = self._holds()
+
+        self.job, self.stalls = case.job, [tuple(stall) for stall in case.stalls]
+        self.defect = case.locks[self.lock]["defect"] or {}
+        self.harmful = [f for f in self.faults if f.action != "delay"
+                        and not (f.action == "stall" and f.participant is None)]
+        retry = case.job.get("retry", "20ms") if case.locks[self.lock]["order"] == "poll" else ""
+        self.pause = max(map(int, re.findall(r"(\d+)ms", retry)), default=0) / 1000
+        load = case.job.get("load", {})
+        # An open loop may have had more arrivals than it could start. This is an upper bound.
+        has_backlog = "loop" in load and self.attempts[-1].start > self.window + 0.001
+        self.attempts_due = 100 * self.window if has_backlog else len(self.attempts)
+
+    def struck(self, kind):
+        return self.defect.get("kind") == kind and any(c.was_wronged for c in self.calls)
+
+    def _group(self, by_key):
+        """The tries of an attempt share their deadline, and further keys join the first."""
+        found, latest = [], {}
+        for c in self.calls:
+            if c.operation != "acquire":
+                continue
+            before, request = latest.get(c.client, (None, None))
+            continues = before and (c.joins or c.deadline == before.deadline)
+            if not continues or (by_key and c.key != before.key):
+                request = Request(c.client, c.key, c.sent, 0, "", False)
+                found.append(request)
+            request.end, request.ending = c.returned, c.ending
+            request.was_wronged |= c.was_wronged
+            latest[c.client] = c, request
+        return found
+
+    def _holds(self):
+        """By key. All the holds of an attempt end with its first release."""
+        holds, held = defaultdict(list), defaultdict(list)
+
+        def end_holds(client, at):
+            for c in held.pop(client, []):
+                holds[c.key].append(Hold(client, c.key, c.returned, at))
+
+        for c in self.calls:
+            if c.operation == "acquire" and c.ending == "done":
+                held[c.client].append(c)
+            elif c.operation == "release":
+                end_holds(c.client, c.sent)
+        for client in list(held):
+            end_holds(client, self.death[client])
+        return holds
+
+    def overlaps(self):
+        count = 0
+        for holds in self.holds.values():
+            ends = []
+            for hold in sorted(holds, key=lambda h: h.start):
+                ends = [end for end in ends if end > hold.start]
+                count += len(ends) if hold.end > hold.start else 0
+                ends.append(hold.end)
+        return count

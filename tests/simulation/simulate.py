@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Plays seeds of a command in the simulator, and prints every wrong number or verdict."""
+import argparse
+import contextlib
+import json
+import multiprocessing
+import os
+import pty
+import re
+import subprocess
+import sys
+import tempfile
+from collections import Counter
+from functools import partial
+from pathlib import Path
+
+import command_oracle
+import generator
+from finding_oracle import EITHER, MUST
+from record import Record
+
+
+def run_in_terminal(command, **options):
+    ours, theirs = pty.openpty()
+    output = b""
+    with subprocess.Popen(command, stdout=theirs, stderr=theirs, **options) as child:
+        os.close(theirs)
+        with contextlib.suppress(OSError):  # a closed terminal reports an error, not an end
+            while chunk := os.read(ours, 65536):
+                output += chunk
+    os.close(ours)
+    return child.returncode, re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", output.decode())
+
+
+class Played:
+    """One command, what it printed and saved, and the record of each of its runs."""
+
+    def __init__(self, program, case, folder):
+        folder.mkdir(parents=True)
+        (folder / "world.json").write_text(json.dumps(case.world()))
+        (folder / "job.yaml").write_text(json.dumps(case.job))
+        self.case, self.out = case, folder / "out"
+        command = [program, *case.arguments, "--out", "out", "--quiet"]
+        if case.seed % 3 == 0:
+            command.append("--verbose")
+        self.status, self.text = run_in_terminal(
+            command, cwd=folder, stdin=subprocess.DEVNULL, env={"TERM": "xterm", "COLUMNS": "100"})
+        self.runs = []
+        for file in sorted(self.out.rglob("run.json")) if case.world()["records"] else []:
+            run = json.loads(file.read_text())
+            if (recorded := folder / f"{run['run']['id']}.json").exists():
+                self.runs.append((Record(json.loads(recorded.read_text()), case), run))
+        self.conclusion = self.saved(f"{case.command}_verdict.json")
+        if case.command == "run" and self.runs:
+            self.conclusion = self.runs[0][1]["conclusion"]
+
+    def saved(self, name):
+        return next((json.loads(file.read_text()) for file in self.out.rglob(name)), None)
+
+
+def play(program, command, keep, seed):
+    """Returns the seed's problems, and counts of what the oracle expected."""
+    case = generator.case_of(command, seed)
+    with tempfile.TemporaryDirectory(prefix="lockmark-simulation-") as scratch:
+        folder = Path(keep or scratch) / f"{command}-{seed}"
+        played = Played(program, case, folder)
+        problems, expectations = command_oracle.judge(played)
+        seen = Counter({name for e in expectations for name in e if e[name] == MUST})
+        if keep:
+            print(case, played.text, expectations, sep="\n")
+        if command == "run" and seen and (relative := generator.relative_of(case)):
+            again, _ = command_oracle.judge(Played(program, relative, folder / "relative"))
+            problems += [f"{p} (with a harmless fault or other traffic)" for p in again]
+    seen["verdict open"] = int(command_oracle.is_open(expectations))
+    seen["a finding open"] = int(any(EITHER in e.values() for e in expectations))
+    return problems, seen
+
+
+def play_seeds(program, command, seeds, jobs=1, keep=None):
+    """Returns a report for each seed that has a problem, and the summed counts."""
+    reports, seen = [], Counter()
+    with multiprocessing.Pool(jobs) as pool:
+        results = pool.imap(partial(play, Path(program).resolve(), command, keep), seeds)
+        for seed, (problems, counts) in zip(seeds, results, strict=True):
+            seen += counts
+            if problems:
+                reports.append("".join(f"{command} {seed}: {p}\n" for p in problems) + "  replay: "
+                               f"tests/simulation/simulate.py {program} {command} {seed} --keep kept")
+    return reports, seen
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", help="the path of simulated_lockmark")
+    parser.add_argument("command", choices=generator.COMMANDS)
+    parser.add_argument("seed", type=int)
+    parser.add_argument("--count", type=int, default=1, help="number of consecutive seeds")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    parser.add_argument("--keep", metavar="FOLDER", help="print each case and keep its files")
+    options = parser.parse_args()
+    seeds = range(options.seed, options.seed + options.count)
+    reports, seen = play_seeds(options.program, options.command, seeds, options.jobs, options.keep)
+    print(*reports, f"{len(reports)} of {len(seeds)} seeds were wrong. Expected: {dict(seen)}",
+          sep="\n")
+    sys.exit(bool(reports))
+
+
+if __name__ == "__main__":
+    main()
