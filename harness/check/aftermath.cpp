@@ -3,90 +3,117 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "harness/base/invariant.hpp"
+
 namespace lockmark::check {
 namespace {
 
-struct demand {
-  std::vector<grant_stamp> grants;
-  std::optional<std::int64_t> unserved_ns;  // since then it is asked for and not granted
-};
+constexpr std::int64_t no_grant = std::numeric_limits<std::int64_t>::max();
 
-using demands = std::unordered_map<std::uint32_t, demand>;
+// The grants of each key. A last one at the time `no_grant` stands for requests that all failed.
+using demands = std::unordered_map<std::uint32_t, std::vector<grant_stamp>>;
 
-demands by_key(const std::vector<grant_stamp>& grants, const std::vector<unserved_key>& unserved) {
-  demands all;
-  for (const grant_stamp& g : grants) all[g.key].grants.push_back(g);
-  for (const unserved_key& u : unserved) all[u.key].unserved_ns = u.wanted_ns;
-  return all;
-}
-
-auto first_after(const std::vector<grant_stamp>& grants, std::int64_t at_ns) {
+auto first_after(auto& grants, std::int64_t at_ns) {
   return std::ranges::upper_bound(grants, at_ns, {}, &grant_stamp::at_ns);
 }
 
-std::optional<grant_stamp> next_grant(const std::vector<grant_stamp>& grants, std::int64_t at_ns) {
-  const auto next = first_after(grants, at_ns);
-  return next == grants.end() ? std::nullopt : std::optional{*next};
+demands by_key(const std::vector<grant_stamp>& grants, const std::vector<unserved_key>& unserved) {
+  demands all;
+  for (const grant_stamp& g : grants) all[g.key].push_back(g);
+  for (const unserved_key& u : unserved) {
+    std::vector<grant_stamp>& of_key = all[u.key];
+    // A key that was forgotten may have been granted later.
+    auto next = first_after(of_key, u.wanted_ns);
+    if (next == of_key.end()) next = of_key.insert(next, {no_grant, 0, u.key, no_grant});
+    next->wanted_ns = std::min(next->wanted_ns, u.wanted_ns);
+    next->denied_ns = std::max(next->denied_ns, u.denied_ns);
+  }
+  return all;
+}
+
+// A request that came after the disruption and was granted at once shows no blockage.
+std::int64_t blocked_until(const disruption& b, const grant_stamp& g, std::int64_t end_ns) {
+  if (g.at_ns == no_grant) return std::min(g.denied_ns, end_ns);
+  const bool has_waited =
+      g.asked_ns <= b.at_ns || g.at_ns - g.asked_ns > settling_ns + b.latency_ns;
+  return has_waited ? g.at_ns : g.denied_ns;
+}
+
+// Counts a key whose time without a grant ended with `g`.
+void add_key(const disruption& b, const grant_stamp& g, std::int64_t end_ns, aftermath& a) {
+  ++a.keys;
+  const std::int64_t blocked_ns = blocked_until(b, g, end_ns);
+  a.blocked_ns = std::max(a.blocked_ns, blocked_ns - b.at_ns);
+  if (g.at_ns != no_grant) {
+    a.recovery_ns = std::max(a.recovery_ns.value_or(0), g.at_ns - b.at_ns);
+  } else if (blocked_ns >= end_ns - settling_ns) {
+    ++a.keys_never;
+  } else {
+    a.unasked_keys.push_back(g.key);
+  }
 }
 
 void find_next(const disruption& b, const std::vector<grant_stamp>& grants, const demands& keys,
-               aftermath& a) {
-  std::optional<grant_stamp> next = next_grant(grants, b.at_ns);
-  const bool shared = b.held_key && !b.keys_of_their_own;
-  if (const auto held = shared ? keys.find(*b.held_key) : keys.end(); held != keys.end()) {
-    const auto of_key = next_grant(held->second.grants, b.at_ns);
-    if (of_key || held->second.unserved_ns) next = of_key;
-    a.keys = 1;
-    a.keys_never = next ? 0 : 1;
+               std::int64_t end_ns, aftermath& a) {
+  const auto add = [&](const grant_stamp& g) {
+    add_key(b, g, end_ns, a);
+    a.asked_ns = std::max(a.asked_ns, std::max(g.wanted_ns, g.asked_ns) - b.at_ns);
+  };
+  if (b.held_keys.empty() || b.keys_of_their_own) {
+    if (const auto next = first_after(grants, b.at_ns); next != grants.end()) add(*next);
+    a.keys = 0;
+    return;
   }
-  if (!next) return;
-  a.recovery_ns = next->at_ns - b.at_ns;
-  a.asked_ns = std::max<std::int64_t>(0, next->wanted_ns - b.at_ns);
+  for (const std::uint32_t key : b.held_keys) {
+    const std::vector<grant_stamp>& of_key = keys.at(key);
+    const auto next = first_after(of_key, b.at_ns);
+    add(next == of_key.end() ? grant_stamp{no_grant, 0, key} : *next);
+  }
 }
 
-// A time in which a key was asked for and not granted.
-struct outage {
-  std::int64_t length_ns = 0;
-  std::optional<std::int64_t> ended_ns;
-};
-
-// The longest of those that began before the servers had settled, and before `until_ns`.
-std::optional<outage> longest_of(const disruption& b, const demand& of_key, std::int64_t until_ns,
-                                 std::int64_t end_ns) {
-  const std::int64_t settled_ns = b.at_ns + std::max(settling_ns, b.takes_ns);
-  std::optional<outage> longest;
+// The grant that ended the longest wait of those that began by `latest_ns`. Null if none did.
+const grant_stamp* end_of_longest(const disruption& b, const std::vector<grant_stamp>& grants,
+                                  std::int64_t latest_ns, std::int64_t end_ns, bool is_one_key) {
+  const grant_stamp* longest = nullptr;
+  std::int64_t longest_ns = -1;
   std::int64_t before_ns = b.at_ns;
-  // Returns whether a later one may be longer.
-  const auto see = [&](std::int64_t wanted_ns, std::int64_t granted_ns) {
-    const std::int64_t from_ns = std::max(before_ns, wanted_ns);
-    if (from_ns > settled_ns || from_ns >= until_ns) return false;
-    const bool ended = granted_ns < end_ns;
-    const std::int64_t length_ns = granted_ns - from_ns;
-    if (!longest || length_ns > longest->length_ns) {
-      longest = {length_ns, ended ? std::optional{granted_ns} : std::nullopt};
-    }
-    before_ns = granted_ns;
-    return ended;
-  };
-  for (auto g = first_after(of_key.grants, b.at_ns); g != of_key.grants.end(); ++g) {
-    if (!see(g->wanted_ns, g->at_ns)) return longest;
+  for (auto g = first_after(grants, b.at_ns); g != grants.end(); ++g) {
+    const std::int64_t from_ns = std::max(before_ns, is_one_key ? g->wanted_ns : 0);
+    if (from_ns > latest_ns) break;
+    const std::int64_t until_ns = g->at_ns == no_grant ? std::min(g->denied_ns, end_ns) : g->at_ns;
+    if (until_ns - from_ns > longest_ns) longest = &*g;
+    longest_ns = std::max(longest_ns, until_ns - from_ns);
+    before_ns = g->at_ns;
   }
-  if (of_key.unserved_ns) see(*of_key.unserved_ns, end_ns);
   return longest;
 }
 
-void find_outages(const disruption& b, const demands& keys, std::int64_t until_ns,
-                  std::int64_t end_ns, aftermath& a) {
-  std::int64_t last_ns = b.at_ns;
+void find_outages(const disruption& b, const std::vector<grant_stamp>& grants, const demands& keys,
+                  std::int64_t until_ns, std::int64_t end_ns, aftermath& a) {
+  const std::int64_t settled_ns =
+      std::min(b.at_ns + std::max(settling_ns, b.takes_ns), until_ns - 1);
+  const grant_stamp* const first = end_of_longest(b, grants, settled_ns, end_ns, false);
+  const bool has_resumed = first != nullptr && grants.back().at_ns > settled_ns;
+  const std::int64_t resumed_ns = has_resumed ? first->at_ns : end_ns;
   for (const auto& [key, of_key] : keys) {
-    if (b.on_a_client && key == b.held_key) continue;
-    const auto longest = longest_of(b, of_key, until_ns, end_ns);
-    if (!longest) continue;
-    ++a.keys;
-    if (!longest->ended_ns) ++a.keys_never;
-    last_ns = std::max(last_ns, longest->ended_ns.value_or(last_ns));
+    if (b.on_a_client && std::ranges::count(b.held_keys, key) > 0) continue;
+    const grant_stamp* last = end_of_longest(b, of_key, settled_ns, end_ns, true);
+    const auto next = first_after(of_key, b.at_ns);
+    if (last == nullptr && next != of_key.end() && !b.on_a_client) {
+      // The key was wanted later. It counts if it was blocked then, and the fault can be the cause.
+      const bool was_held = next != of_key.begin() && std::prev(next)->released_ns > b.at_ns;
+      const bool is_affected = was_held || next->wanted_ns < std::min(resumed_ns, until_ns);
+      if (is_affected && blocked_until(b, *next, end_ns) > b.at_ns) last = &*next;
+    }
+    if (last == nullptr) continue;
+    grant_stamp g = *last;
+    if (g.at_ns > resumed_ns && blocked_until(b, g, end_ns) <= resumed_ns && g.denied_ns > 0) {
+      g.at_ns = g.asked_ns = resumed_ns;
+    }
+    // The end of the window also ends the faults, so a later grant shows no recovery.
+    if (g.at_ns >= end_ns && g.at_ns != no_grant) g.at_ns = g.denied_ns = no_grant;
+    add_key(b, g, end_ns, a);
   }
-  if (a.keys > 0 && a.keys_never == 0) a.recovery_ns = last_ns - b.at_ns;
 }
 
 // Until the next disruption that is not one with this one: what begins then may be that one's.
@@ -109,19 +136,31 @@ std::uint64_t count_between(const std::vector<std::int64_t>& all_ns, std::int64_
 
 void grant_log::began(const event& e) {
   key_demand& k = keys_[e.key];
-  ++k.waiters;
+  if (k.waiters++ == 0) k.asked_ns = e.at_ns;
+  k.last_request_ns = e.at_ns;
   if (k.wanted_ns == never) k.wanted_ns = e.at_ns;
 }
 
+// A call in doubt may wait for its reply long after the server is back.
 void grant_log::ended(const event& e) {
-  --keys_[e.key].waiters;
+  key_demand& k = keys_[e.key];
+  --k.waiters;
+  const bool is_in_doubt = static_cast<answer>(e.token) == answer::in_doubt;
+  k.denied_ns = std::max(k.denied_ns, is_in_doubt ? k.last_request_ns : e.at_ns);
+}
+
+void grant_log::forget(std::uint32_t key) {
+  const key_demand& k = keys_[key];
+  if (k.wanted_ns != never) forgotten_.push_back({key, k.wanted_ns, k.denied_ns});
+  keys_.erase(key);
 }
 
 void grant_log::granted(const event& e) {
   key_demand& k = keys_[e.key];
   --k.waiters;
   last_of_seat_[seat_of(e, steps_)] = grants_.size();
-  grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns});
+  grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns});
+  k.denied_ns = 0;
   k.wanted_ns = k.waiters > 0 ? e.at_ns : never;
 }
 
@@ -131,9 +170,10 @@ void grant_log::released(const event& e) {
 }
 
 std::vector<unserved_key> grant_log::unserved() const {
-  std::vector<unserved_key> all;
+  std::vector<unserved_key> all = forgotten_;
   keys_.for_each([&](std::uint32_t key, const key_demand& k) {
-    if (k.wanted_ns != never) all.push_back({key, k.wanted_ns});
+    if (k.wanted_ns != never)
+      all.push_back({key, k.wanted_ns, k.waiters > 0 ? no_grant : k.denied_ns});
   });
   return all;
 }
@@ -150,10 +190,13 @@ std::vector<aftermath> find_aftermath(const std::vector<disruption>& disruptions
     const std::int64_t until_ns = i + 1 < disruptions.size() ? disruptions[i + 1].at_ns : end_ns;
     aftermath a;
     if (!b.on_a_client || b.keys_of_their_own) {
-      find_outages(b, keys, end_of_effect(disruptions, i, end_ns), end_ns, a);
+      find_outages(b, grants, keys, end_of_effect(disruptions, i, end_ns), end_ns, a);
     }
-    // Also if nobody asked for a key of its own so soon.
-    if (b.on_a_client && a.keys == 0) find_next(b, grants, keys, a);
+    // Also if nobody asked for a key so soon.
+    if (a.keys == 0) find_next(b, grants, keys, end_ns, a);
+    if (a.keys_never > 0) a.recovery_ns.reset();
+    invariant(a.blocked_ns <= a.recovery_ns.value_or(no_grant) || !a.unasked_keys.empty(),
+              "no key is blocked after the recovery");
     a.violations = count_between(violations_ns, b.at_ns, until_ns);
     all.push_back(a);
   }

@@ -22,20 +22,23 @@ struct grant_stamp {
   // The first request for the key after the grant before, or that grant itself if one was waiting.
   std::int64_t wanted_ns = 0;
   std::int64_t released_ns = std::numeric_limits<std::int64_t>::max();  // the release was sent
+  std::int64_t asked_ns = 0;   // since when some client had been waiting without a break
+  std::int64_t denied_ns = 0;  // before that, when a request last showed that the key was blocked
 };
 
 // A key that was asked for after its last grant, and not granted again.
 struct unserved_key {
   std::uint32_t key = 0;
   std::int64_t wanted_ns = 0;
+  std::int64_t denied_ns = std::numeric_limits<std::int64_t>::max();
 };
 
 // Notes them for a run with faults, all of them, because which a fault concerns is known only
-// afterwards: 40 bytes each. Events in order of time. One thread.
+// afterwards: 48 bytes each. Events in order of time. One thread.
 class grant_log {
  public:
   // `steps`: the most keys of one attempt.
-  grant_log(std::size_t keys, std::size_t clients, std::uint32_t steps = 1)
+  grant_log(const shared_keys& keys, std::size_t clients, std::uint32_t steps = 1)
       : steps_(steps), keys_(keys), last_of_seat_(clients * steps, none) {}
 
   void began(const event& e);
@@ -45,10 +48,8 @@ class grant_log {
   // Or died.
   void released(const event& e);
 
-  // Discards the state of an idle key, unless a request for it has gone unserved.
-  void forget(std::uint32_t key) {
-    if (keys_[key].wanted_ns == never) keys_.erase(key);
-  }
+  // Discards the state of an idle key.
+  void forget(std::uint32_t key);
 
   const std::vector<grant_stamp>& grants() const { return grants_; }
   std::vector<unserved_key> unserved() const;
@@ -58,6 +59,9 @@ class grant_log {
   static constexpr std::int64_t never = -1;
   struct key_demand {
     std::int64_t wanted_ns = never;  // first asked for since its last grant, even if in vain
+    std::int64_t asked_ns = 0;
+    std::int64_t last_request_ns = 0;
+    std::int64_t denied_ns = 0;
     std::uint32_t waiters = 0;
   };
 
@@ -65,29 +69,36 @@ class grant_log {
   key_map<key_demand> keys_;
   std::vector<std::size_t> last_of_seat_;  // its last grant: where in grants_
   std::vector<grant_stamp> grants_;
+  std::vector<unserved_key> forgotten_;
 };
 
 struct disruption {
   std::int64_t at_ns = 0;     // stamped before the disruption: no effect is earlier
   bool on_a_client = true;    // false: on a server or the network
   std::int64_t takes_ns = 0;  // its duration; a failover: until only the new master leads
-  std::optional<std::uint32_t> held_key{};  // by the client that was hit
+  std::vector<std::uint32_t> held_keys{};   // by the clients that were hit
   bool keys_of_their_own = false;           // no client asks for another's key
+  std::int64_t latency_ns = 0;              // that the job adds to an acquire
 };
 
 struct aftermath {
   // From the disruption to the grant that ended the time without one, whatever else went wrong
   // meanwhile; nullopt: no further grant.
   //
-  // After a disruption of a client, that is the next grant of the key that it held: the others only
-  // wait for that. If it held none, or nobody asks for it, the next grant of any key.
+  // After a disruption of a client, that is the next grant of each key that it held: the others
+  // only wait for that. If it held none, it is the next grant of any key.
   // If each client has a key of its own, the others' keys count, as after a disruption of a server:
   // what the victim held concerns them only if the lock locks more than it was told to.
   // After one of a server, answers already on their way still arrive; so it is the end of the
   // longest time that began before `settling_ns`, or the disruption itself, was over, and before
   // the next disruption that is not one with it, and in which a key was asked for and not granted.
-  // Of several keys the last to be granted again counts: a server may serve some of them.
+  // Of several keys the last to be granted again counts: a server may serve some of them. A key
+  // whose clients gave up while no key at all was granted recovers with the first grant.
   std::optional<std::int64_t> recovery_ns;
+  // Until then, requests showed that a key was blocked. The lock recovered between the two times.
+  std::int64_t blocked_ns = 0;
+  // Keys that no client was asking for any more. The recovery does not cover them.
+  std::vector<std::uint32_t> unasked_keys;
   // From the disruption to the first request for the key that was granted then; 0: some client
   // waited for it all the time.
   std::int64_t asked_ns = 0;

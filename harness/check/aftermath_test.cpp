@@ -55,7 +55,7 @@ TEST(aftermath, says_where_no_grant_came_any_more) {
 // Each client has a key of its own. The victim's is not granted for three seconds, which concerns
 // the others only if the lock locks more than one key.
 TEST(aftermath, of_clients_with_keys_of_their_own_is_that_of_the_others) {
-  const disruption pause{1000 * ms, true, 0, 0U, true};
+  const disruption pause{1000 * ms, true, 0, {0}, true};
   const auto stopped = [](std::int64_t others_ms) {
     return std::vector<grant_stamp>{{950 * ms, 0, 0},
                                     {960 * ms, 1, 1},
@@ -80,7 +80,8 @@ TEST(aftermath, of_clients_with_keys_of_their_own_that_ask_late_is_the_next_gran
                                         {960 * ms, 1, 1},
                                         {1961 * ms, 1, 1, 1960 * ms},
                                         {4001 * ms, 0, 0, 4000 * ms}};
-  const auto found = find_aftermath({{1000 * ms, true, 0, 0U, true}}, grants, {}, {}, 8000 * ms)[0];
+  const auto found =
+      find_aftermath({{1000 * ms, true, 0, {0}, true}}, grants, {}, {}, 8000 * ms)[0];
   EXPECT_EQ(found.recovery_ns, 961 * ms);
   EXPECT_EQ(found.asked_ns, 960 * ms);
 }
@@ -164,11 +165,12 @@ TEST(aftermath, counts_keys_that_are_wanted) {
 
 TEST(aftermath, of_a_client_is_that_of_the_key_it_held) {
   std::vector<grant_stamp> grants{{900 * ms, 0, 7}, {1100 * ms, 1, 8}, {2500 * ms, 1, 7}};
-  const disruption killed{.at_ns = 1000 * ms, .held_key = 7};
+  const disruption killed{.at_ns = 1000 * ms, .held_keys = {7}};
   EXPECT_EQ(find_aftermath({killed}, grants, {}, {}, 5000 * ms)[0].recovery_ns, 1500 * ms);
   grants.pop_back();
-  EXPECT_EQ(find_aftermath({killed}, grants, {}, {}, 5000 * ms)[0].recovery_ns, 100 * ms)
-      << "nobody asks for it";
+  const aftermath unasked = find_aftermath({killed}, grants, {}, {}, 5000 * ms)[0];
+  EXPECT_EQ(unasked.recovery_ns, std::nullopt) << "the grant of another key is no recovery";
+  EXPECT_EQ(unasked.unasked_keys, std::vector{7U});
   const auto never = find_aftermath({killed}, grants, {{7, 1200 * ms}}, {}, 5000 * ms);
   EXPECT_FALSE(never[0].recovery_ns);
   EXPECT_EQ(never[0].keys_never, 1U);
@@ -176,7 +178,7 @@ TEST(aftermath, of_a_client_is_that_of_the_key_it_held) {
 
 TEST(aftermath, knows_since_when_the_key_was_asked_for) {
   const std::vector<grant_stamp> grants{{900 * ms, 0, 7}, {4000 * ms, 1, 7, 3900 * ms}};
-  const disruption killed{.at_ns = 1000 * ms, .held_key = 7};
+  const disruption killed{.at_ns = 1000 * ms, .held_keys = {7}};
   EXPECT_EQ(find_aftermath({killed}, grants, {}, {}, 5000 * ms)[0].asked_ns, 2900 * ms);
 }
 

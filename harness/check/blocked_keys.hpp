@@ -30,7 +30,7 @@ struct suspect_key {
 
 class blocked_keys {
  public:
-  blocked_keys(std::size_t keys, std::size_t clients) : keys_(keys), attempts_(clients) {}
+  blocked_keys(const shared_keys& keys, std::size_t clients) : keys_(keys), attempts_(clients) {}
 
   // `draining`: clients start no more attempts.
   void see(const event& e, bool draining);

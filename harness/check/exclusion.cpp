@@ -10,7 +10,7 @@ constexpr std::size_t most_overlaps = 10'000;
 
 }  // namespace
 
-exclusion::exclusion(std::size_t keys, const clock_errors* clocks, std::uint32_t holders,
+exclusion::exclusion(const shared_keys& keys, const clock_errors* clocks, std::uint32_t holders,
                      std::size_t keep)
     : keys_(keys), clocks_(clocks), holders_(holders), keep_(keep) {}
 
@@ -31,16 +31,16 @@ void exclusion::granted(const event& e) {
 // its leases, which is then reported with the longest-standing holder.
 void exclusion::find_overlaps(key_state& state, const hold& entered, std::uint32_t key) const {
   if (holders_ == 0) return;
-  std::vector<std::uint32_t> others;
+  std::uint32_t others = 0;
   for (const hold& other : state.open) {
     if (other.client == entered.client || (other.shared && entered.shared)) continue;
     if (holders_ == 1) {
       state.pairs.push_back({.key = key, .first = other, .second = entered});
-    } else if (std::find(others.begin(), others.end(), other.client) == others.end()) {
-      others.push_back(other.client);
+    } else if (&*hold_of(state, other.client) == &other) {
+      ++others;
     }
   }
-  if (holders_ == 1 || others.size() < holders_) return;
+  if (holders_ == 1 || others < holders_) return;
   const auto oldest = std::find_if(state.open.begin(), state.open.end(),
                                    [&](const hold& h) { return h.client != entered.client; });
   state.pairs.push_back({.key = key, .first = *oldest, .second = entered});

@@ -6,7 +6,7 @@
 
 namespace lockmark::check {
 
-exposure::exposure(std::size_t keys, std::size_t clients, std::size_t competitors,
+exposure::exposure(const shared_keys& keys, std::size_t clients, std::size_t competitors,
                    std::uint32_t holders)
     : keys_(keys),
       requests_(clients),
@@ -96,7 +96,7 @@ void exposure::released(const event& e) {
   if (!looks_) return;
   key_state& key = keys_[e.key];
   if (lasted) {
-    std::vector<std::uint32_t> uncounted;
+    std::uint32_t uncounted = 0;
     for (const std::uint32_t client : key.under_way) {
       requests_[client].place = none;
       const bool met = client != e.client && taken_by_others(key, client);
@@ -104,11 +104,11 @@ void exposure::released(const event& e) {
         count_chance(e.key, key);
         requests_[client].counted = true;
       } else {
-        requests_[client].place = static_cast<std::uint32_t>(uncounted.size());
-        uncounted.push_back(client);
+        requests_[client].place = uncounted;
+        key.under_way[uncounted++] = client;
       }
     }
-    key.under_way.swap(uncounted);
+    key.under_way.resize(uncounted);
   }
   const auto mine = std::find_if(key.holders.begin(), key.holders.end(),
                                  [&](const holder& h) { return h.client == e.client; });

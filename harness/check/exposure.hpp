@@ -33,7 +33,8 @@ namespace lockmark::check {
 class exposure {
  public:
   // `holders` as in exclusion. Without a second competitor for a key nothing is looked at.
-  exposure(std::size_t keys, std::size_t clients, std::size_t competitors, std::uint32_t holders);
+  exposure(const shared_keys& keys, std::size_t clients, std::size_t competitors,
+           std::uint32_t holders);
 
   void began(const event& e);
   void refused(const event& e);

@@ -31,7 +31,7 @@ class handoffs {
  public:
   // `clocks_differ`: a grant may seem earlier than the release that it follows, and then gives no
   // hand-off.
-  explicit handoffs(std::size_t keys, bool clocks_differ = false)
+  explicit handoffs(const shared_keys& keys, bool clocks_differ = false)
       : keys_(keys), clocks_differ_(clocks_differ) {}
 
   void began(const event& e);

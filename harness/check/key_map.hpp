@@ -1,68 +1,61 @@
-// The state of each key in a check. Few keys are stored in an array. Of many keys, only those that
-// have been used and not erased since take up memory.
+// One check's part of each key's record; see key_index.hpp. A state never moves in memory.
 #pragma once
 
-#include <cstdint>
-#include <unordered_map>
+#include <array>
+#include <memory>
 #include <utility>
-#include <vector>
+
+#include "harness/check/key_index.hpp"
 
 namespace lockmark::check {
 
-inline constexpr std::size_t max_dense_keys = 2048;
+// An index that several checks share, or the number of keys for a check that runs alone.
+struct shared_keys {
+  shared_keys(std::size_t keys) : index(std::make_shared<key_index>(keys)) {}
+  explicit shared_keys(key_index first) : index(std::make_shared<key_index>(std::move(first))) {}
+
+  std::shared_ptr<key_index> index;
+};
 
 template <class State>
 class key_map {
  public:
-  explicit key_map(std::size_t keys) : dense_(keys <= max_dense_keys ? keys : 0) {}
+  explicit key_map(const shared_keys& keys) : index_(keys.index) {}
 
-  State& operator[](std::uint32_t key) { return dense_.empty() ? find_or_add(key) : dense_[key]; }
-  // REQUIRES: the key has been used.
-  const State& operator[](std::uint32_t key) const {
-    return dense_.empty() ? sparse_.at(key) : dense_[key];
+  State& operator[](std::uint32_t key) const {
+    const std::uint32_t record = index_->record_of(key);
+    while (record / page_size >= pages_.size()) pages_.push_back(std::make_unique<page>());
+    return *state_at(record);
   }
 
   // Null if the key has no state.
-  State* find(std::uint32_t key) {
-    if (!dense_.empty()) return &dense_[key];
-    const auto found = sparse_.find(key);
-    return found == sparse_.end() ? nullptr : &found->second;
-  }
+  State* find(std::uint32_t key) const { return state_at(index_->find(key)); }
 
+  // Copying a blank state, unlike moving one, lets the next key reuse the memory of its vectors.
   void erase(std::uint32_t key) {
-    auto node = sparse_.extract(key);
-    if (node.empty()) return;
-    node.mapped() = State{};
-    spare_.push_back(std::move(node));
+    static const State blank{};
+    if (State* const state = find(key)) *state = blank;
   }
 
-  // Calls visit(key, state) in no particular order.
-  template <class Visit>
-  void for_each(Visit visit) {
-    for (std::uint32_t key = 0; key < dense_.size(); ++key) visit(key, dense_[key]);
-    for (auto& [key, state] : sparse_) visit(key, state);
-  }
+  // Calls visit(key, state) in no particular order. Some states may be blank.
   template <class Visit>
   void for_each(Visit visit) const {
-    for (std::uint32_t key = 0; key < dense_.size(); ++key) visit(key, dense_[key]);
-    for (const auto& [key, state] : sparse_) visit(key, state);
+    index_->for_each([&](std::uint32_t key, std::uint32_t record) {
+      if (State* const state = state_at(record)) visit(key, *state);
+    });
   }
 
  private:
-  using sparse_map = std::unordered_map<std::uint32_t, State>;
+  static constexpr std::uint32_t page_size = 64;
+  using page = std::array<State, page_size>;
 
-  State& find_or_add(std::uint32_t key) {
-    if (const auto found = sparse_.find(key); found != sparse_.end()) return found->second;
-    if (spare_.empty()) return sparse_[key];
-    spare_.back().key() = key;
-    State& added = sparse_.insert(std::move(spare_.back())).position->second;
-    spare_.pop_back();
-    return added;
+  State* state_at(std::uint32_t record) const {
+    const std::size_t n = record / page_size;
+    return n < pages_.size() ? &(*pages_[n])[record % page_size] : nullptr;
   }
 
-  std::vector<State> dense_;
-  sparse_map sparse_;
-  std::vector<typename sparse_map::node_type> spare_;  // erased entries, to save allocations
+  std::shared_ptr<key_index> index_;
+  mutable std::vector<std::unique_ptr<page>> pages_;  // grows on first use, also by a reader
 };
 
 }  // namespace lockmark::check

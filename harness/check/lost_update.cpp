@@ -14,8 +14,12 @@ constexpr std::size_t remembered_versions = 512;
 void lost_updates::committed(const event& e) {
   key_state& state = keys_[e.key];
   ++state.confirmed;
-  if (!state.recent.insert(e.token).second) ++state.replaced_twice;
-  if (state.recent.size() > remembered_versions) state.recent.erase(state.recent.begin());
+  std::vector<std::uint64_t>& recent = state.recent;
+  const auto place = std::ranges::lower_bound(recent, e.token);
+  if (place != recent.end() && *place == e.token) ++state.replaced_twice;
+  recent.insert(place, e.token);
+  if (recent.size() < 2 * remembered_versions) return;
+  recent.erase(recent.begin(), recent.begin() + remembered_versions);
 }
 
 void lost_updates::compare(key_state& state, std::uint64_t commits) {
@@ -38,9 +42,7 @@ void lost_updates::forget(std::uint32_t key) {
 }
 
 void lost_updates::server_counted_in_total(std::uint64_t commits) {
-  std::vector<std::uint32_t> rest;
-  keys_.for_each([&](std::uint32_t key, const key_state&) { rest.push_back(key); });
-  for (const std::uint32_t key : rest) forget(key);
+  keys_.for_each([this](std::uint32_t key, const key_state&) { forget(key); });
   compare(forgotten_, commits);
 }
 

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <vector>
 
 #include "harness/check/history.hpp"
@@ -16,7 +15,7 @@ namespace lockmark::check {
 
 class lost_updates {
  public:
-  explicit lost_updates(std::size_t keys) : keys_(keys) {}
+  explicit lost_updates(const shared_keys& keys) : keys_(keys) {}
 
   void committed(const event& e);
   void doubtful(const event& e) { ++keys_[e.key].doubtful; }
@@ -37,7 +36,7 @@ class lost_updates {
     std::uint64_t doubtful = 0;
     std::uint64_t replaced_twice = 0;
     std::uint64_t miscounted = 0;  // server's count against ours; includes the above
-    std::set<std::uint64_t> recent;
+    std::vector<std::uint64_t> recent;  // sorted
   };
 
   static void compare(key_state& state, std::uint64_t commits);

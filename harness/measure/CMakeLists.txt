@@ -9,6 +9,7 @@ lockmark_test(measure_test
     history_checker_test.cpp logged_errors_test.cpp many_keys_test.cpp proc_files_test.cpp
     resources_test.cpp sampled_keys_test.cpp stage_meter_test.cpp validity_test.cpp
   USES lm_measure LABELS unit)
+lockmark_test(allocation_test SOURCES allocation_test.cpp USES lm_measure LABELS server)
 lockmark_fuzz(proc_files_fuzz SOURCES proc_files_fuzz.cpp proc_files.cpp LONGEST 256)
 lockmark_fuzz(logged_errors_fuzz SOURCES logged_errors_fuzz.cpp logged_errors.cpp error_counts.cpp
   USES lm_base LONGEST 512)

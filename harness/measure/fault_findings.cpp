@@ -18,17 +18,15 @@ bool was_hit(const faults::infliction& i, std::uint32_t client, const config::jo
   return client / job.clients % job.participants == *i.participant;
 }
 
-// The last grant to an affected client whose hold was open then. A grant of the key to another
-// client ended it.
-std::optional<check::grant_stamp> held_by_then(const faults::infliction& i, const findings& found,
-                                               const config::job& job) {
-  std::optional<check::grant_stamp> held;
-  for (const check::grant_stamp& g : found.grant_stamps) {
-    if (g.at_ns > to_ns(i.began)) break;
-    if (held && held->key == g.key) held.reset();
-    if (was_hit(i, g.client, job) && g.released_ns > to_ns(i.began)) held = g;
-  }
-  return held;
+// Redlock, which has the shortest timeout of all locks, gives each server 50 ms for a round trip.
+bool is_harmless(const faults::fault_plan& plan, const config::job& job) {
+  const duration limit =
+      std::min<duration>({std::chrono::milliseconds{20}, job.command_timeout / 10, job.lease / 10});
+  const faults::client_effect effect = plan.what->on_client();
+  if (effect == faults::client_effect::none) return plan.what->of_links() && plan.by <= limit;
+  const bool only_delays =
+      effect == faults::client_effect::paused || effect == faults::client_effect::stalled;
+  return only_delays && plan.lasts <= 2 * limit;
 }
 
 // A hold granted to the victim after the disruption is a hold like any other.
@@ -139,14 +137,19 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
 bool is_observed(const check::disruption& d, const check::aftermath& a, const coverage& covered) {
   if (!covered.is_partial()) return true;
   // The victim may have held a key that was dropped.
-  if (covered.dropped_keys > 0 && d.on_a_client && !d.keys_of_their_own && !d.held_key) {
+  if (covered.dropped_keys > 0 && d.on_a_client && !d.keys_of_their_own && d.held_keys.empty()) {
     return false;
   }
-  if (!covered.stopped_ns) return a.recovery_ns || a.keys_never > 0;
+  if (!covered.stopped_ns) return a.recovery_ns || a.keys > 0;
   return a.recovery_ns && d.at_ns + std::max(check::settling_ns, d.takes_ns) < *covered.stopped_ns;
 }
 
 }  // namespace
+
+bool has_harmful_faults(const config::job& job) {
+  const auto is_harmful = [&job](const faults::fault_plan& p) { return !is_harmless(p, job); };
+  return !job.faults.empty() && std::ranges::any_of(faults::read_faults(job.faults), is_harmful);
+}
 
 std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& inflicted,
                                         const findings& found, const config::job& job,
@@ -161,10 +164,17 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
   std::vector<std::optional<check::grant_stamp>> held;
   for (const auto& i : inflicted) {
     const bool is_process = plans.at(i.plan).what->takes_time();
-    held.push_back(held_by_then(i, found, job));
-    disruptions.push_back(
-        {to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0,
-         held.back() ? std::optional{held.back()->key} : std::nullopt, job.has_private_keys()});
+    check::disruption& d = disruptions.emplace_back(check::disruption{
+        to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0});
+    d.keys_of_their_own = job.has_private_keys();
+    d.latency_ns = 4 * (job.rtt + job.rtt_jitter).count();
+    held.emplace_back();
+    if (!i.participant) continue;
+    for (const check::grant_stamp& g : holds_at(d.at_ns, found)) {
+      if (!was_hit(i, g.client, job)) continue;
+      d.held_keys.push_back(g.key);
+      held.back() = g;
+    }
   }
   const auto after = check::find_aftermath(disruptions, found.grant_stamps, found.unserved,
                                            stamps_of(found.overlaps), end_ns);
@@ -181,7 +191,12 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.recovery_ns = after[n].recovery_ns;
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
-    if (job.is_standby()) {
+    f.participant = i.participant;
+    f.is_harmless = is_harmless(plans.at(i.plan), job);
+    if (!job.is_standby()) {
+      f.blocked_ns = after[n].blocked_ns;
+      f.unasked_keys = after[n].unasked_keys;
+    } else {
       find_takeover(i, found, job, answerable_until(inflicted, n, plans.at(i.plan), end_ns), f);
     }
     f.violations = after[n].violations;
@@ -189,7 +204,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     std::optional<duration> held_for;
     if (held[n]) held_for = duration{disruptions[n].at_ns - held[n]->at_ns};
     f.predicted = predict_as_declared(plans.at(i.plan), lock, job, held_for, server);
-    if (f.predicted) {
+    if (f.predicted && f.unasked_keys.empty()) {
       widen(*f.predicted, duration{after[n].asked_ns});
       const auto took = f.recovery_ns ? std::optional{duration{*f.recovery_ns}} : std::nullopt;
       f.agrees = faults::agrees(*f.predicted, took, duration{end_ns - disruptions[n].at_ns});

@@ -26,7 +26,15 @@ struct fault_finding {
   std::uint64_t violations_among_others = 0;  // of these, those without the affected hold
   std::optional<faults::prediction> predicted;
   std::optional<bool> agrees;  // none: nothing is predicted, or it was not observed
+
+  std::int64_t blocked_ns = 0;  // these two as in check::aftermath
+  std::vector<std::uint32_t> unasked_keys{};
+  std::optional<std::uint32_t> participant{};
+  bool is_harmless = false;
 };
+
+// False if the job's faults only delay calls by much less than any timeout. They excuse nothing.
+bool has_harmful_faults(const config::job& job);
 
 // `job`: its number of participants tells which clients a fault on one of them hit. `server`: as
 // it describes itself. The list ends before the first fault whose effect is unknown because keys

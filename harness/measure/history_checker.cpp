@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "harness/check/unserved.hpp"
 #include "harness/measure/attempt_log.hpp"
 #include "harness/outcome.hpp"
 
@@ -14,6 +15,13 @@ namespace {
 constexpr std::size_t idle_keys_kept = 1024;
 constexpr std::size_t suspects_kept = 1024;
 
+// The commits on a small key space are compared with the server's counts key by key.
+check::key_index index_for(const history_checker::shape& s) {
+  const std::size_t few =
+      s.lock_has.has(feature::optimistic) ? small_key_space : check::max_dense_keys;
+  return check::key_index(s.keys, std::max(few, s.clients), std::max(idle_keys_kept, s.clients));
+}
+
 }  // namespace
 
 using check::event;
@@ -24,24 +32,28 @@ history_checker::history_checker(const shape& s, const window& w)
       shape_(s),
       sample_(s.keys, s.hot_keys, w.sample.listed_keys()),
       last_sample_(sample_),
-      exclusion_(s.keys, s.clocks, s.holders),
-      exposure_(s.keys, s.clients, s.competitors, s.holders),
+      keys_(index_for(s)),
+      unserved_(std::make_unique<check::unserved_log>(
+          keys_, check::unserved_log::shape{s.clients, s.steps, s.holders, s.retry_pause_ns,
+                                            s.hides_retries})),
+      exclusion_(keys_, s.clocks, s.holders),
+      exposure_(keys_, s.clients, s.competitors, s.holders),
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
-      updates_(s.keys),
-      handoffs_(s.keys, s.clocks != nullptr),
-      waits_({s.keys, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
+      updates_(keys_),
+      handoffs_(keys_, s.clocks != nullptr),
+      waits_({keys_, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
               s.operations}),
-      blocked_(s.keys, s.clients),
-      fairness_(s.keys),
+      blocked_(keys_, s.clients),
+      fairness_(keys_),
       attempts_(s.clients),
       uses_(s.clients * s.steps),
       outcomes_(s.clients) {
-  if (s.keys > std::max(check::max_dense_keys, s.clients))
-    idle_.emplace(std::max(idle_keys_kept, s.clients));
   found_.grants_by_client.resize(s.clients);
-  if (s.keeps_grants) log_.emplace(s.keys, s.clients, s.steps);
-  if (s.steps > 1) graph_.emplace(s.clients, s.holders, s.least_deadlock_ns);
+  if (s.keeps_grants) log_.emplace(keys_, s.clients, s.steps);
+  if (s.steps > 1) graph_.emplace(s.clients, s.holders, s.least_deadlock_ns, keys_);
 }
+
+history_checker::~history_checker() = default;
 
 // Periods are cut at the window's edges, even without an event near them.
 void history_checker::cross_edges(std::int64_t at_ns) {
@@ -72,18 +84,19 @@ void history_checker::end_of_window(std::int64_t at_ns) {
 
 void history_checker::forget_idle_keys() {
   std::size_t suspects = 0;
-  idle_->sweep([&](std::uint32_t key) {
+  keys_.index->sweep([&](std::uint32_t key) {
+    if (unserved_->is_in_use(key)) return false;
     if (sample_.keeps(key) && blocked_.is_suspect(key) && ++suspects <= suspects_kept) return false;
     exclusion_.forget(key);
     exposure_.forget(key);
     handoffs_.forget(key);
     waits_.forget(key);
     blocked_.forget(key);
-    if (shape_.keys > small_key_space) updates_.forget(key);
+    unserved_->forget(key);
+    updates_.forget(key);
     if (log_) log_->forget(key);
     if (auto* const fair = fairness_.find(key); fair != nullptr && *fair)
       (*fair)->finish(found_.fairness);
-    fairness_.erase(key);
     return true;
   });
 }
@@ -105,6 +118,7 @@ bool history_checker::see(const event& e) {
                            .began_checked = checked};
     if (!checked) waits_.release_ended(e);
   }
+  if (!checked && e.kind != event_kind::settled) unserved_->drop(e);
   if (e.kind == event_kind::settled) {
     waits_.settled(e);
   } else if (checked) {
@@ -118,6 +132,7 @@ void history_checker::narrow(std::uint64_t limit) {
   if (limit >= sample_.limit()) return;
   const check::key_sample before = sample_;
   if (!sample_.narrow(limit)) return;
+  unserved_->stop_watching_clients();
   for (std::size_t seat = 0; seat < uses_.size(); ++seat) {
     const key_use& use = uses_[seat];
     if ((use.waiting || use.holding) && !sample_.keeps(use.key)) drop(seat);
@@ -152,7 +167,7 @@ void history_checker::drop(std::size_t seat) {
   event last = last_event(seat, seen_until_ns_);
   last.cut = true;
   uses_[seat].waiting = uses_[seat].holding = false;
-  if (idle_) idle_->see(last);
+  unserved_->drop(last);
   if (graph_) graph_->see(last);
   if (last.kind == event_kind::released) {
     exposure_.released(last);
@@ -168,15 +183,13 @@ void history_checker::drop(std::size_t seat) {
 }
 
 void history_checker::check_event(const event& e) {
-  // Only the wait profile needs these two.
+  if (keys_.index->sweep_is_due()) forget_idle_keys();
+  unserved_->see(e);
+  // Of the other checks, only the wait profile needs these two.
   if (e.kind == event_kind::pooled) return waits_.pool_changed(e);
   if (e.kind == event_kind::answered) {
     waits_.release_ended(e);
     if (static_cast<check::answer>(e.token) == check::answer::done) return;
-  }
-  if (idle_) {
-    if (idle_->sweep_is_due()) forget_idle_keys();
-    idle_->see(e);
   }
   blocked_.see(e, past_window_);
   if (graph_) graph_->see(e);
@@ -386,6 +399,7 @@ void history_checker::end_open_attempts(std::int64_t end_ns) {
 void history_checker::finish(std::int64_t end_ns) {
   integrate_until(end_ns);
   exclusion_.finish(end_ns);
+  found_.intervals = unserved_->finish();
   if (!shape_.lock_has.has(feature::optimistic)) found_.suspects = blocked_.suspects();
   // The missing events of a dropped key may have cleared it.
   std::erase_if(found_.suspects, [this](const auto& s) { return !sample_.keeps(s.key); });

@@ -21,10 +21,10 @@
 #include "harness/check/exposure.hpp"
 #include "harness/check/guard.hpp"
 #include "harness/check/handoff.hpp"
-#include "harness/check/idle_keys.hpp"
 #include "harness/check/key_sample.hpp"
 #include "harness/check/lost_update.hpp"
 #include "harness/check/token_order.hpp"
+#include "harness/check/unserved_interval.hpp"
 #include "harness/features.hpp"
 #include "harness/measure/coverage.hpp"
 #include "harness/measure/gap_finder.hpp"
@@ -35,6 +35,10 @@
 #include "harness/stats/histogram.hpp"
 #include "harness/waits/profiler.hpp"
 #include "harness/waits/wait_graph.hpp"
+
+namespace lockmark::check {
+class unserved_log;
+}
 
 namespace lockmark::run {
 
@@ -78,6 +82,7 @@ struct findings {
 
   waits::deadlocks deadlocks;    // in the whole history
   std::int64_t last_end_ns = 0;  // of any attempt with events
+  std::vector<check::unserved_interval> intervals;  // after finish()
 };
 
 class history_checker {
@@ -102,8 +107,11 @@ class history_checker {
     std::uint32_t steps = 1;  // the most keys of one attempt
     std::size_t operations = 1;
     std::int64_t least_deadlock_ns = 0;  // see wait_graph
+    std::int64_t retry_pause_ns = 0;     // these two as in unserved_log
+    bool hides_retries = false;
   };
   history_checker(const shape& s, const window& w);
+  ~history_checker();
 
   // The next event, in order of time. Returns whether its attempt began on a checked key, or for
   // an attempt with steps, whether its key is checked.
@@ -179,6 +187,8 @@ class history_checker {
   check::key_sample sample_;
   check::key_sample last_sample_;  // the last one that was not empty
   std::vector<dropping> droppings_;
+  const check::shared_keys keys_;
+  const std::unique_ptr<check::unserved_log> unserved_;
   check::exclusion exclusion_;
   check::exposure exposure_;
   check::token_order tokens_;
@@ -188,7 +198,6 @@ class history_checker {
   check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
   check::key_map<std::optional<stats::key_fairness>> fairness_;
-  std::optional<check::idle_keys> idle_;    // only for many keys
   std::vector<attempt> attempts_;           // the latest of each client
   std::vector<key_use> uses_;               // by seat
   std::optional<waits::wait_graph> graph_;  // only if attempts take several keys

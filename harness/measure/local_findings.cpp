@@ -33,6 +33,7 @@ void add_totals(findings& to, const findings& part) {
   to.fairness.add_unfinished(part.fairness.longest_wait_ns());
   to.waits.add_sums(part.waits.sums());
   to.clients.merge(part.clients);
+  to.intervals.insert(to.intervals.end(), part.intervals.begin(), part.intervals.end());
   to.suspects.insert(to.suspects.end(), part.suspects.begin(), part.suspects.end());
   for (std::size_t c = 0; c < part.grants_by_client.size(); ++c)
     to.grants_by_client.at(c) += part.grants_by_client[c];

@@ -35,6 +35,7 @@ class recoveries : public testing::Test {
 // earlier is missed.
 TEST_F(recoveries, after_the_end_are_not_observed) {
   found_.grant_stamps = {{1000 * ms, 0}};
+  found_.unserved = {{0, 1000 * ms}};
   const std::string kill = "{do: kill, who: holder, at: 2s}";
   EXPECT_EQ(judge(kill, 0s, true).agrees, std::nullopt);
   sweep_ = "3s";

@@ -47,6 +47,11 @@ class client_table {
 
   std::int64_t size() const { return static_cast<std::int64_t>(used_); }
 
+  void clear() {
+    std::ranges::fill(entries_, client_entry{});
+    used_ = 0;
+  }
+
   template <typename visitor>
   void for_each(visitor&& visit) const {
     for (const client_entry& entry : entries_) {
@@ -127,6 +132,7 @@ void key_fairness::grant_contended(fairness_totals& totals, std::uint32_t client
 }
 
 void key_fairness::finish(fairness_totals& totals) {
+  if (grants_ == 0) return;
   if (state_) {
     double squares = 0;
     state_->clients.for_each([&](const client_entry& entry) {
@@ -136,11 +142,14 @@ void key_fairness::finish(fairness_totals& totals) {
     totals.grants_ += grants_;
     totals.successions_ += grants_ - 1;
     totals.jain_runs_ += run * static_cast<double>(grants_);
+    // The memory is kept for the next key.
+    state_->clients.clear();
+    state_->order.clear();
+    state_->window_grants = state_->window_winners = state_->window_squares = 0;
   } else {
     totals.add_uncontended(1, grants_);
   }
   grants_ = 0;
-  state_.reset();
 }
 
 std::vector<key_fairness::share> key_fairness::shares() const {

@@ -39,6 +39,11 @@ class invocation_order {
     return overtakers;
   }
 
+  void clear() {
+    latest_.clear();
+    discarded_.clear();
+  }
+
  private:
   static constexpr std::size_t most_batches = 65'536;
 

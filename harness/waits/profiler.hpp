@@ -26,7 +26,7 @@ namespace lockmark::waits {
 class profiler {
  public:
   struct shape {
-    std::size_t keys = 1;
+    check::shared_keys keys = 1;
     std::size_t clients = 1;
     std::uint32_t clients_per_process = 1;
     std::uint32_t holders = 1;   // of a key at once; 0: any number

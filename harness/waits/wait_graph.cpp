@@ -31,12 +31,13 @@ void wait_graph::see(const check::event& e) {
     const bool was_refused = static_cast<check::answer>(e.token) == check::answer::refused;
     end_wait(e, was_refused ? least_wait_ns_ : 0);
   } else if (e.kind == released || e.kind == died) {
-    end_hold(e);
+    std::erase_if(holders_[e.key], [&](const holder& h) { return h.client == e.client; });
   }
 }
 
 void wait_graph::search_from(const check::event& began) {
-  std::vector<std::uint32_t> path;
+  std::vector<std::uint32_t>& path = path_;
+  path.clear();
   ++searches_;
   if (!leads_to(began.client, began.client, path)) return;
   ++searches_;
@@ -57,10 +58,10 @@ bool wait_graph::leads_to(std::uint32_t client, std::uint32_t start,
                           std::vector<std::uint32_t>& path) {
   client_state& c = clients_[client];
   if (!c.waits || std::exchange(c.visited_in, searches_) == searches_) return false;
-  const auto holders = holders_.find(c.key);
-  if (holders == holders_.end() || path.size() == longest_cycle) return false;
+  const auto* const holders = holders_.find(c.key);
+  if (holders == nullptr || path.size() == longest_cycle) return false;
   path.push_back(client);
-  for (const holder& h : holders->second) {
+  for (const holder& h : *holders) {
     if (h.shared && c.shared) continue;
     if (h.client == start || leads_to(h.client, start, path)) return true;
   }
@@ -74,9 +75,9 @@ bool wait_graph::has_way_out(std::uint32_t client) {
     client_state& c = clients_[left.back()];
     left.pop_back();
     if (std::exchange(c.visited_in, searches_) == searches_) continue;
-    const auto holders = holders_.find(c.key);
-    if (!c.waits || holders == holders_.end() || holders->second.size() < permits_) return true;
-    for (const holder& h : holders->second) left.push_back(h.client);
+    const auto* const holders = holders_.find(c.key);
+    if (!c.waits || holders == nullptr || holders->size() < permits_) return true;
+    for (const holder& h : *holders) left.push_back(h.client);
   }
   return false;
 }
@@ -95,13 +96,6 @@ void wait_graph::end_wait(const check::event& e, std::int64_t least_ns) {
   if (found_.cycles++ == 0 || suspected->cycle.members.size() < found_.shortest.members.size()) {
     found_.shortest = suspected->cycle;
   }
-}
-
-void wait_graph::end_hold(const check::event& e) {
-  const auto holders = holders_.find(e.key);
-  if (holders == holders_.end()) return;
-  std::erase_if(holders->second, [&](const holder& h) { return h.client == e.client; });
-  if (holders->second.empty()) holders_.erase(holders);
 }
 
 }  // namespace lockmark::waits

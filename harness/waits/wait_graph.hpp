@@ -10,10 +10,10 @@
 
 #include <cstdint>
 #include <memory>
-#include <unordered_map>
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::waits {
 
@@ -37,8 +37,9 @@ class wait_graph {
  public:
   // `permits`: the holders that a key can have at once; 0: any number. `least_wait_ns`: how long a
   // cycle must last if it ends with a refusal.
-  wait_graph(std::size_t clients, std::uint32_t permits, std::int64_t least_wait_ns)
-      : permits_(permits), least_wait_ns_(least_wait_ns), clients_(clients) {}
+  wait_graph(std::size_t clients, std::uint32_t permits, std::int64_t least_wait_ns,
+             const check::shared_keys& keys = SIZE_MAX)
+      : permits_(permits), least_wait_ns_(least_wait_ns), clients_(clients), holders_(keys) {}
 
   // The events are in order of time.
   void see(const check::event& e);
@@ -67,12 +68,12 @@ class wait_graph {
   bool leads_to(std::uint32_t client, std::uint32_t start, std::vector<std::uint32_t>& path);
   bool has_way_out(std::uint32_t client);
   void end_wait(const check::event& e, std::int64_t least_ns);
-  void end_hold(const check::event& e);
 
   const std::uint32_t permits_;
   const std::int64_t least_wait_ns_;
   std::vector<client_state> clients_;
-  std::unordered_map<std::uint32_t, std::vector<holder>> holders_;  // of the keys that have any
+  check::key_map<std::vector<holder>> holders_;
+  std::vector<std::uint32_t> path_;  // of the current search
   std::uint64_t searches_ = 0;
   deadlocks found_;
 };

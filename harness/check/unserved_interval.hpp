@@ -1,0 +1,42 @@
+// A time in which a key, a client or the whole lock was asked for a grant and got none.
+#pragma once
+
+#include <cstdint>
+
+namespace lockmark::check {
+
+enum class unserved_scope : std::uint8_t { key, all, client };
+
+// A shorter wait for a free key may be a lost race or a hiccup, and is not recorded.
+inline constexpr std::int64_t prompt_ns = 100'000'000;
+// The number of intervals that are kept for each scope. They are the longest ones.
+inline constexpr std::int64_t most_unserved_intervals = 4096;
+
+// A time of 0 means that there was no such event.
+struct unserved_interval {
+  unserved_scope scope = unserved_scope::key;
+  bool has_many_clients = false;
+  bool winner_waited = false;  // the grant that ended it was not prompt
+  std::uint32_t key = 0;       // of the last request that was not served
+  std::uint32_t client = 0;
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;  // the last time that a request failed or was still waiting
+
+  std::int64_t granted_ns = 0;   // the grant before it
+  std::int64_t released_ns = 0;  // the end of that hold, for a key
+  std::int64_t served_ns = 0;    // the grant after it
+  // From the first to the last call in doubt or death that may have left one of its keys locked.
+  std::int64_t doubt_from_ns = 0;
+  std::int64_t doubt_until_ns = 0;
+
+  std::int64_t waited_ns = 0;   // the part in which a request waited for a free key
+  std::int64_t latency_ns = 0;  // of the latest release, on any key
+  std::int64_t requests = 0;
+  std::int64_t denials = 0;  // attempts, one after the other, that were refused a free key
+  // Of a client: attempts that failed while others got the key; 0 if chance explains them.
+  std::int64_t losses = 0;
+
+  std::int64_t length_ns() const { return until_ns - from_ns; }
+};
+
+}  // namespace lockmark::check
