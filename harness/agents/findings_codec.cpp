@@ -70,6 +70,38 @@ run::coverage read_coverage(const wire::Findings::Coverage& from,
   return to;
 }
 
+using unserved = check::unserved_interval;
+constexpr std::array unserved_times{&unserved::from_ns,       &unserved::until_ns,
+                                    &unserved::granted_ns,    &unserved::released_ns,
+                                    &unserved::served_ns,     &unserved::doubt_from_ns,
+                                    &unserved::doubt_until_ns};
+constexpr std::array unserved_amounts{&unserved::waited_ns, &unserved::latency_ns,
+                                      &unserved::requests, &unserved::denials};
+
+void write_unserved(const unserved& from, wire::Findings::Unserved& to) {
+  to.set_scope(static_cast<std::uint32_t>(from.scope));
+  to.set_key(from.key);
+  to.set_client(from.client);
+  to.set_winner_waited(from.winner_waited);
+  for (const auto field : unserved_times) to.add_times_ns(from.*field);
+  for (const auto field : unserved_amounts) to.add_amounts(from.*field);
+}
+
+unserved read_unserved(const wire::Findings::Unserved& from, const auto& our_time) {
+  if (from.scope() > static_cast<std::uint32_t>(check::unserved_scope::client) ||
+      from.times_ns_size() < std::ssize(unserved_times) ||
+      from.amounts_size() < std::ssize(unserved_amounts)) {
+    throw std::runtime_error("the findings have a damaged interval");
+  }
+  unserved to{.scope = static_cast<check::unserved_scope>(from.scope()),
+              .winner_waited = from.winner_waited(),
+              .key = from.key(),
+              .client = from.client()};
+  for (int n = 0; const auto field : unserved_times) to.*field = our_time(from.times_ns(n++));
+  for (int n = 0; const auto field : unserved_amounts) to.*field = from.amounts(n++);
+  return to;
+}
+
 }  // namespace
 
 void write_findings(const run::local_findings& from, wire::Findings& to) {
@@ -104,6 +136,7 @@ void write_findings(const run::local_findings& from, wire::Findings& to) {
     out.set_reentered(s.reentered);
     out.set_abandoned(s.abandoned);
   }
+  for (const unserved& i : f.intervals) write_unserved(i, *to.add_unserved());
   const std::vector<double> waits = f.waits.sums();
   to.mutable_waits()->Add(waits.begin(), waits.end());
   write_clients(f.clients, to);
@@ -148,6 +181,7 @@ run::local_findings read_findings(const wire::Findings& from, std::size_t client
                           .reentered = s.reentered(),
                           .abandoned = s.abandoned()});
   }
+  for (const auto& i : from.unserved()) f.intervals.push_back(read_unserved(i, time));
   if (from.waits_size() > 0) f.waits.add_sums({from.waits().begin(), from.waits().end()});
   f.clients = read_clients(from);
   if (from.has_coverage()) f.coverage = read_coverage(from.coverage(), ours);

@@ -10,7 +10,7 @@
 #include "harness/agents/part.hpp"
 #include "harness/check/guard_replay.hpp"
 #include "harness/participants/deaths.hpp"
-#include "harness/result/progress_rules.hpp"
+#include "harness/result/unserved_findings.hpp"
 #include "harness/run/collector.hpp"
 #include "harness/run/run_job.hpp"
 
@@ -296,6 +296,7 @@ run::result parts::merge(
   const bool whole_history = known.size() == a.members.size() && a.job.faults.empty() &&
                              std::ranges::none_of(a.members, &far_member::lost);
   r.progress = run::judge_without_probe(r, lock, whole_history, "a merged run cannot be probed");
+  if (whole_history) run::judge_unserved(r, run::progress_rules(r, lock));
   r.steady = run::stability_of(r.timeline);
   double cores = 0;
   for (const run::load_host& h : r.hosts) cores += h.cores;

@@ -403,6 +403,25 @@ constexpr auto sentences = std::to_array<sentence>({
              "the lock leaks keys: key {} stayed locked for {} s without a holder, until its lease "
              "expired",
              "锁泄漏了键：键 {} 无人持有却被锁定 {} s，直到租约到期"},
+    sentence{"unserved_leak",
+             "the lock leaks keys: key {} stayed locked without a holder from {} s until its lease "
+             "expired at {} s",
+             "锁泄漏了键：键 {} 从 {} s 起无人持有却被锁定，直到 {} s 租约到期"},
+    sentence{"unserved_key", "key {} was not granted from {} s to {} s, although no client held it",
+             "键 {} 从 {} s 到 {} s 无人持有，却未被授予"},
+    sentence{"unserved_request",
+             "instance {} client {} was not granted key {} from {} s to {} s, although no client "
+             "held it",
+             "实例 {} 的客户端 {} 未能获得键 {}（从 {} s 到 {} s），尽管无人持有该键"},
+    sentence{"unserved_client",
+             "instance {} client {} got no lock from {} s to {} s, although it kept asking",
+             "实例 {} 的客户端 {} 从 {} s 到 {} s 一直在请求，却未获得任何锁"},
+    sentence{"unserved_all",
+             "no lock was granted from {} s to {} s, although clients asked for free keys",
+             "从 {} s 到 {} s 未授予任何锁，尽管有客户端在请求空闲的键"},
+    sentence{"verdict_few_undisturbed",
+             "only {} % of the attempts were granted while no fault was in effect",
+             "没有故障影响时，只有 {} % 的尝试获得了锁"},
     sentence{"progress_undecided", "progress unknown: key {} may still be locked ({})",
              "进展未确认：键 {} 可能仍被锁定（{}）"},
     sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
@@ -412,6 +431,10 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"outage_with_errors",
              "calls failed, and no lock was granted for {} % of the measurement",
              "出现了失败的调用，且测量期间有 {} % 的时间没有授予任何锁"},
+    sentence{"many_unexcused_errors",
+             "{} of {} operations failed or had an unknown outcome at times that no fault "
+             "explains; most common error: {} (count: {})",
+             "有 {}/{} 次操作失败或结果未知，且无法用故障解释；最常见的错误：{}（{} 次）"},
     sentence{"many_errors",
              "{} of {} operations failed or had an unknown outcome although no fault was injected; "
              "most common error: {} (count: {})",

@@ -143,6 +143,12 @@ task<void> schedule::inflict(appointment* mine) {
                   false,
                   mine->number - 1,
                   hit.participant});
+  if (stopping_ && mine->times == 1 && plan.lasts == duration::zero()) {
+    missed_.push_back(fmt::format(
+        "faults.{}: the fault took effect only after the measurement had ended; lengthen the run "
+        "or move the fault",
+        mine->number));
+  }
   if (!stays(plan)) {
     if (plan.what->takes_time()) all_[number].lasted = loop_.now() - hit.began;
     all_[number].over = true;

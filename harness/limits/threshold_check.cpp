@@ -111,6 +111,21 @@ std::optional<std::string> why_takeover_may_be_slower(const threshold& limit,
   return std::nullopt;
 }
 
+// A key may have been free long before a client asked for it again.
+std::optional<std::string> why_recovery_may_be_faster(const threshold& limit,
+                                                      const report::json& content) {
+  double blocked_ns = 0;
+  for (const report::json& fault : content.at("faults")) {
+    if (!fault.contains("blocked_ns")) return std::nullopt;
+    blocked_ns = std::max(blocked_ns, fault.at("blocked_ns").get<double>());
+  }
+  if (limit.is_broken_by(blocked_ns)) return std::nullopt;
+  return fmt::format(
+      "{} cannot be judged, because no client was asking for the affected keys at that time; use "
+      "fewer keys or more load",
+      limit.name());
+}
+
 // The run may have ended before the lock recovered, or there may have been nothing to take over.
 std::optional<std::string> why_recovery_is_open(const threshold& limit, const report::row& summary,
                                                 const report::json& content) {
@@ -125,6 +140,7 @@ std::optional<std::string> why_recovery_is_open(const threshold& limit, const re
     return fmt::format("{} cannot be judged (takeover: {})", limit.name(),
                        standby.get<std::string>());
   }
+  if (seen.value && limit.is_upper() && !is_met) return why_recovery_may_be_faster(limit, content);
   if (!is_cut_short) return std::nullopt;
   return fmt::format(
       "{} cannot be judged, because recovery was {} when the run ended; run for longer",

@@ -11,6 +11,7 @@
 #include "harness/load/batching.hpp"
 #include "harness/load/cycle_load.hpp"
 #include "harness/load/driver_calls.hpp"
+#include "harness/measure/fault_findings.hpp"
 #include "harness/time/metronome.hpp"
 
 namespace lockmark::run {
@@ -195,7 +196,7 @@ task<void> worker::carry_load() {
     if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
   }
   co_await clients.join();
-  if (setup_.job.faults.empty()) co_await count_hung_clients();
+  if (!has_harmful_faults(setup_.job)) co_await count_hung_clients();
   over_ = true;
   co_await background.join();
   sent_ = traffic_so_far();
@@ -294,7 +295,7 @@ task<void> worker::open_session(std::size_t n) {
 task<void> worker::start_external_client(std::size_t n) {
   auto* const external = dynamic_cast<external_session*>(sessions_[n].get());
   if (external == nullptr) co_return;
-  if (setup_.job.faults.empty()) external->fail_on_early_exceptions();
+  if (!has_harmful_faults(setup_.job)) external->fail_on_early_exceptions();
   if (cycle_session* const cycles = cycles_of(*external, setup_.job); cycles != nullptr) {
     cycle_plan plan = cycle_plan_of(setup_.job, instance_number(n));
     co_await cycles->start(std::move(plan), loop_.now() + patience_for_reports(setup_));

@@ -76,16 +76,23 @@ reading worst_success(const json& content) {
   return {std::min(worst.get<double>(), all)};
 }
 
-// After the first fault of the run; without a further grant, longer than the run saw. For a standby
-// job, the slowest takeover.
+// The slowest recovery from a fault, or before format 1.21 the first. Without a further grant, it
+// is longer than the run saw. For a standby job, it is the slowest takeover.
 reading recovery(const json& content) {
   if (look_up(content, "/standby", true).is_object()) {
     const auto takeover = time_of(content.at("standby").at("takeover_ns"));
     return takeover ? reading{static_cast<double>(takeover->ns), takeover->censored} : reading{};
   }
   if (!content.contains("faults") || content.at("faults").empty()) return {};
-  const json& fault = content.at("faults").front();
+  const auto rank = [](const json& f) {
+    if (!f.contains("blocked_ns")) return std::tuple(false, false, 0.0);
+    const json& took = f.at("recovery_ns");
+    return std::tuple(f.at("harmless") == false, took.is_null(),
+                      (took.is_null() ? f.at("blocked_ns") : took).get<double>());
+  };
+  const json& fault = *std::ranges::max_element(content.at("faults"), {}, rank);
   if (const json& took = fault.at("recovery_ns"); !took.is_null()) return {took.get<double>()};
+  if (fault.contains("blocked_ns")) return {fault.at("blocked_ns").get<double>(), true};
   const double seen_s =
       content.at("run").at("window_s").get<double>() - fault.at("at_s").get<double>();
   return {.value = seen_s * 1e9, .censored = true};

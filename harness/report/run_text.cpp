@@ -231,6 +231,10 @@ json data_of(const json& content, const row& r) {
   for (const message& m : cluster_messages(content)) std::erase(of_figures, m);
   // The verdict line has the first stuck key.
   data["blocked_keys"] = excerpt(content, "/verdict/progress/keys", r.stuck() ? 1 : 0);
+  for (const json& finding : excerpt(content, "/verdict/progress/unserved", 0)) {
+    if (r.progress_note && finding.at("text") == text_of(*r.progress_note)) continue;
+    data["blocked_keys"].push_back(finding);
+  }
   data["error_texts"] = excerpt(content, "/verdict/errors/texts", 0);
   data["errors_timed"] =
       r.errors > 0 && content.at("verdict").at("errors").at("from_s").is_number();

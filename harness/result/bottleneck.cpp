@@ -218,7 +218,7 @@ bool starvation_explains(const result& r, const bottleneck& found) {
     return r.found.waits.handoff_ns < longest_wait_for_core_ns * r.found.waits.handoffs;
   }
   if (found.advice.id == "bottleneck_stall") {
-    return r.job.faults.empty() && r.totals.counts.not_granted() == 0 &&
+    return !has_harmful_faults(r.job) && r.totals.counts.not_granted() == 0 &&
            r.totals.errors.total() == 0;
   }
   return found.kind == "server" || found.advice.id == "bottleneck_unknown" ||

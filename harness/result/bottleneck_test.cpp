@@ -91,16 +91,12 @@ TEST_F(busy_clients, that_reach_their_rate_are_not_promised_more_throughput) {
   EXPECT_EQ(r.bottleneck ? r.bottleneck->advice.id : "", "bottleneck_clients_queued");
 }
 
-TEST_F(busy_clients, that_often_wait_for_one_lease_point_to_a_leak) {
-  r.job.lease = std::chrono::milliseconds{200};
-  r.found.gaps.assign(3, {.length_ns = 202'000'000});
-  EXPECT_EQ(advice(), "bottleneck_server");  // nobody waited
-  r.found.idle_while_wanted_ns = 600'000'000;
-  EXPECT_EQ(advice(), "bottleneck_lease_gaps");
-  r.job.retry.least = r.job.lease;
-  EXPECT_EQ(advice(), "bottleneck_server");
-  r.job.lease = std::chrono::seconds{1};
-  EXPECT_EQ(advice(), "bottleneck_server");
+TEST_F(busy_clients, are_limited_by_a_leak_only_if_it_costs_them_attempts) {
+  r.progress.unserved.emplace_back().what = unserved_kind::leak;
+  r.found.waits = {};
+  EXPECT_NE(advice(), "bottleneck_leak");
+  r.totals.counts[counter::refused_deadline] = r.attempts() / 10;
+  EXPECT_EQ(advice(), "bottleneck_leak");
 }
 
 TEST_F(busy_clients, have_an_outage_between_stages_only_if_they_were_refused) {

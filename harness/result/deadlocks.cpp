@@ -44,7 +44,7 @@ std::optional<bottleneck> blocked_inserts(const result& r) {
                              found_in(r.job.options, "isolation") != "read_committed";
   const std::uint64_t timed_out = r.totals.counts[counter::refused_deadline];
   if (!may_lock_gaps || timed_out == 0 || 100 * timed_out < r.attempts()) return std::nullopt;
-  if (!r.job.faults.empty() || r.found.waits.all().share(waits::part::free) < 0.5)
+  if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < 0.5)
     return std::nullopt;
   const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
   return bottleneck{"deadlock", {"bottleneck_gap_locks", {whole_percent(share)}}};

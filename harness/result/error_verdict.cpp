@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "harness/external_session.hpp"
+#include "harness/result/excuses.hpp"
 #include "harness/result/failure_causes.hpp"
-#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -26,14 +26,13 @@ bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
 double failing_time_share(const result& r) {
   const auto client_ns =
       static_cast<double>(r.window_ns) * static_cast<double>(r.job.clients_in_all());
-  return client_ns > 0 ? static_cast<double>(r.totals.errors.failed_ns) / client_ns : 0;
+  return client_ns > 0 ? static_cast<double>(unexcused_trouble(r).failed_ns) / client_ns : 0;
 }
 
 // One failed release can lock out all other clients, whose attempts then time out without an error.
 double outage_share(const result& r) {
   if (r.window_ns <= 0 || r.totals.counts.answered() == 0) return 0;
-  if (!find_outage(r, wait_analysis(r).busy_ns())) return 0;
-  return static_cast<double>(r.found.longest_gap_ns) / static_cast<double>(r.window_ns);
+  return static_cast<double>(r.progress.longest_outage_ns) / static_cast<double>(r.window_ns);
 }
 
 std::optional<message> lost_time(const result& r) {
@@ -56,25 +55,32 @@ std::optional<message> hung_clients_of(const result& r) {
 error_verdict judge_errors(const result& r) {
   const tally& n = r.totals.counts;
   const error_counts& errors = r.totals.errors;
-  const std::uint64_t failed_attempts =
-      n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
-  const std::uint64_t failed_releases = n[counter::release_doubt] + n[counter::release_unavailable];
+  const auto failed_attempts = [](const tally& t) {
+    return t[counter::unavailable] + t[counter::doubt_deadline] + t[counter::doubt_lost];
+  };
+  const auto failed_releases = [](const tally& t) {
+    return t[counter::release_doubt] + t[counter::release_unavailable];
+  };
   const std::uint64_t releases = r.lock_has.has(feature::optimistic) ? 0 : n[counter::granted];
   const std::uint64_t renewals = n[counter::renewals] + n[counter::renewals_lost];
   error_verdict v;
-  v.failed = failed_attempts + failed_releases + errors.failed_renewals;
+  v.failed = failed_attempts(n) + failed_releases(n) + errors.failed_renewals;
   v.operations = n.attempts() + releases + renewals;
   if (errors.texts.empty()) return v;
-  v.unexpected = r.job.faults.empty();
+  const trouble own = unexcused_trouble(r);
+  v.unexpected = own.errors > 0;
   v.many = v.unexpected &&
-           (exceeds_failed_share(failed_attempts, n.attempts()) ||
-            exceeds_failed_share(failed_releases, releases) ||
-            exceeds_failed_share(errors.failed_renewals, renewals) || lost_time(r).has_value());
+           (exceeds_failed_share(failed_attempts(own.counts),
+                                 n.attempts() - failed_attempts(n) + failed_attempts(own.counts)) ||
+            exceeds_failed_share(failed_releases(own.counts), releases) ||
+            exceeds_failed_share(own.failed_renewals, renewals) || lost_time(r).has_value());
   const error_counts::entry& top = errors.texts.front();
   const std::string count = fmt::to_string(top.count);
   if (v.many && v.failed > 0) {
-    v.summary = message{"many_errors",
-                        {fmt::to_string(v.failed), fmt::to_string(v.operations), top.text, count}};
+    const std::uint64_t failed =
+        failed_attempts(own.counts) + failed_releases(own.counts) + own.failed_renewals;
+    v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
+                        {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};
   } else {
     v.summary = message{"some_errors", {top.text, count, fmt::to_string(errors.total())}};
   }

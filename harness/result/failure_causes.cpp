@@ -22,7 +22,7 @@ std::uint64_t failed_calls(const tally& n) {
 // A fault that pauses a holder prolongs its hold.
 std::int64_t longest_ordinary_hold_ns(const result& r) {
   const stats::histogram& holds = r.totals[series::hold];
-  if (r.job.faults.empty()) return holds.max_ns();
+  if (!has_harmful_faults(r.job)) return holds.max_ns();
   return std::min(holds.max_ns(), 10 * holds.value_at_quantile(0.5));
 }
 
@@ -70,8 +70,8 @@ bool server_kept_replying(const result& r) {
   const stats::histogram failed = r.totals.failed_service.times.both();
   const std::int64_t longest_ns = std::max(
       {failed.max_ns(), r.totals[series::service].max_ns(), r.totals[series::release].max_ns()});
-  return !r.client && r.job.faults.empty() && r.totals.errors.total() == 0 && !failed.empty() &&
-         2 * longest_ns < r.found.longest_gap_ns;
+  return !r.client && !has_harmful_faults(r.job) && r.totals.errors.total() == 0 &&
+         !failed.empty() && 2 * longest_ns < r.found.longest_gap_ns;
 }
 
 }  // namespace
@@ -105,7 +105,7 @@ std::optional<bottleneck> find_hang(const result& r) {
 
 // Timeouts behind a holder need no further explanation, even if the library logs each of them.
 std::optional<bottleneck> find_logged_errors(const result& r) {
-  if (r.logged_errors.texts.empty() || !r.job.faults.empty()) return std::nullopt;
+  if (r.logged_errors.texts.empty() || has_harmful_faults(r.job)) return std::nullopt;
   const tally& n = r.totals.counts;
   const bool waited_for_holders = r.found.waits.all().share(waits::part::free) < 0.25;
   const std::uint64_t failed = n[counter::refused_busy] + failed_calls(n) +
@@ -118,26 +118,11 @@ std::optional<bottleneck> find_logged_errors(const result& r) {
   return bottleneck{"errors", {"bottleneck_logged", {whole_percent(share)}}};
 }
 
-// The final probe finds a leak only if it outlasts the load. With a short lease, leaks show as gaps
-// between grants that are each about one lease long.
 std::optional<bottleneck> find_leak(const result& r) {
-  constexpr std::int64_t fewest_gaps = 3;
-  if (!r.progress.keys.empty() && r.progress.keys.front().summary.id == "progress_leaked") {
-    if (100 * r.totals.counts.not_granted() < r.attempts()) return std::nullopt;
-    return bottleneck{"outage", {"bottleneck_leak", {}}};
-  }
-  if (!r.job.faults.empty() || r.totals.errors.total() > 0) return std::nullopt;
-  const std::int64_t lease_ns = r.job.lease.count();
-  const duration pause = std::max(r.job.retry.least, r.job.retry.greatest);
-  if (2 * std::max(r.totals[series::hold].max_ns(), pause.count()) > lease_ns) return std::nullopt;
-  const auto count_gaps = [&r](std::int64_t from_ns, std::int64_t to_ns) {
-    return std::ranges::count_if(
-        r.found.gaps, [=](const gap& g) { return g.length_ns >= from_ns && g.length_ns <= to_ns; });
-  };
-  const std::int64_t gaps = count_gaps(lease_ns - (lease_ns / 20), lease_ns + (lease_ns / 10));
-  const bool is_pattern = gaps >= fewest_gaps && 2 * gaps > count_gaps(lease_ns / 2, r.window_ns);
-  if (!is_pattern || 2 * r.found.idle_while_wanted_ns < gaps * lease_ns) return std::nullopt;
-  return bottleneck{"outage", {"bottleneck_lease_gaps", {config::print_duration(r.job.lease)}}};
+  const bool has_cost = 100 * r.totals.counts.not_granted() >= r.attempts() ||
+                        r.found.waits.all().share(waits::part::free) >= 0.25;
+  if (!r.progress.leaks() || !has_cost) return std::nullopt;
+  return bottleneck{"outage", {"bottleneck_leak", {}}};
 }
 
 // Waiting for a server that does not answer looks like waiting for a key.

@@ -72,6 +72,7 @@ json resources_section(const result& r);
 
 // Defined in verdict_json.cpp.
 json progress_section(const result& r);
+json unexcused_section(const result& r);
 json errors_section(const result& r);
 json cluster_section(const result& r);
 

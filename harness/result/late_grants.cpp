@@ -32,7 +32,7 @@ std::int64_t count_within(const stats::histogram& times, std::int64_t ns) {
 
 // Built-in locks keep their timeout by contract, and a fault can delay any request.
 bool ignores_timeout(const result& r, std::int64_t overdue) {
-  if (!r.client || !r.job.faults.empty()) return false;
+  if (!r.client || has_harmful_faults(r.job)) return false;
   const auto grants = static_cast<double>(r.totals.counts[counter::granted]);
   const bool is_rare = static_cast<double>(overdue) < overdue_share_of_pauses * grants;
   if (is_rare && r.job.shortest_wait().count() < timer_slack_ns) return false;

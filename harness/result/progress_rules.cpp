@@ -6,6 +6,7 @@
 
 #include "harness/external_session.hpp"
 #include "harness/faults/kind.hpp"
+#include "harness/result/excuses.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -60,18 +61,41 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
     if (!length || o.name.ends_with("_within") || o.name.ends_with("_timeout")) continue;
     longest_option_ = std::max(longest_option_, *length);
     if (o.name == "sweep") expiry_ = std::max(expiry_, *length + cleanup_delay);
+    if (o.name != "sweep") minimum_hold_ = std::max(minimum_hold_, *length);
   }
   // A lease that was granted under a shifted clock can outlast the fault by the shift.
   for (const faults::fault_plan& plan : faults::read_faults(r.job.faults)) {
-    if (expiry_ > 0s) expiry_ += std::chrono::abs(plan.by);
+    if (expiry_ > 0s && !plan.what->of_links()) expiry_ += std::chrono::abs(plan.by);
   }
+  const auto note = [this](const excuse& e, bool is_fault) {
+    if (is_fault) first_fault_ = std::min(first_fault_, from_ns(e.from_ns));
+    disturbed_until_ = std::max(disturbed_until_, from_ns(e.until_ns));
+  };
+  for (const excuse& e : fault_excuses(r)) note(e, true);
   for (const mark& m : r.marks) {
-    const bool is_fault = m.is_of_job || m.kind == "participant_died" || m.kind == "failover";
-    if (!is_fault && m.for_s < 1) continue;
-    faulted_ = faulted_ || is_fault;
-    const auto end_ns = r.window_start_ns + static_cast<std::int64_t>((m.at_s + m.for_s) * 1e9);
-    disturbed_until_ = std::max(disturbed_until_, from_ns(end_ns));
+    const bool is_fault = m.kind == "participant_died" || m.kind == "failover";
+    if (m.is_of_job || (!is_fault && m.for_s < 1)) continue;
+    const auto at_ns = r.window_start_ns + static_cast<std::int64_t>(m.at_s * 1e9);
+    note({at_ns, at_ns + static_cast<std::int64_t>(m.for_s * 1e9)}, is_fault);
   }
+}
+
+duration progress_rules::abandoned_for() const {
+  constexpr duration for_good = 24h * 365;
+  const bool may_lose_expiry = run_.promises == safety::none && !has_.has(feature::session_bound);
+  return expiry_ == 0s || may_lose_expiry ? for_good : allowance({.abandoned = true});
+}
+
+duration progress_rules::ordinary_delay() const {
+  const tally& n = run_.totals.counts;
+  duration delay = minimum_hold_;
+  if (n[counter::tries] > n.attempts()) {
+    delay += std::max(run_.job.retry.least, run_.job.retry.greatest);
+  }
+  if (run_.probe) delay += run_.probe->lone_acquire.value_or(0s);
+  // An optimistic attempt does its work before the commit that counts as its grant.
+  if (has_.has(feature::optimistic)) delay += duration{run_.totals[series::hold].max_ns()};
+  return delay;
 }
 
 time_point progress_rules::since(const check::suspect_key& k) const {
@@ -111,7 +135,8 @@ key_progress progress_rules::overdue(const check::suspect_key& k) const {
   // A leased lock that promises nothing, such as SETNX followed by EXPIRE, can lose its expiry.
   const bool unreliable_lease = run_.promises == safety::none && has_.has(feature::lease) &&
                                 !has_.has(feature::session_bound);
-  if ((expiry_ == 0s || unreliable_lease) && (k.abandoned || faulted_)) {
+  const bool follows_fault = first_fault_ <= from_ns(k.since_ns + reconnect_ns);
+  if ((expiry_ == 0s || unreliable_lease) && (k.abandoned || follows_fault)) {
     return describe(k, progress_state::expected, "stuck_expected");
   }
   const bool reentered = k.reentered && from_ns(k.granted_ns) > since(k) + slowest_handoff;
@@ -130,8 +155,7 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
   const bool freed_by_expiry = blocked_until >= released + longest_option_ + slowest_handoff &&
                                blocked_until >= granted + run_.job.lease * 4 / 5 &&
                                blocked_until <= leak_expires(k) + overslept;
-  if (!has_.has(feature::lease) || !freed_by_expiry) return std::nullopt;
-  if (!k.reentered) return leaked_until_expiry(k);
+  if (!has_.has(feature::lease) || !freed_by_expiry || !k.reentered) return std::nullopt;
   // A waiter that may have slept through its retry pause does not show that the key was locked.
   const duration pause = std::max(run_.job.retry.least, run_.job.retry.greatest);
   if (k.retry_from_ns != 0 && blocked_until < from_ns(k.retry_from_ns) + pause + slowest_handoff) {
@@ -146,18 +170,6 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
   return overdue(leak);
 }
 
-// The key was not stuck, because its lease freed it. But if every call was confirmed, it should not
-// have needed the lease. A fair lock may keep a key for a waiter that gave up.
-std::optional<key_progress> progress_rules::leaked_until_expiry(const check::suspect_key& k) const {
-  const bool is_explained =
-      faulted_ || k.abandoned || run_.totals.errors.total() > 0 || has_.has(feature::fair);
-  // A hold ends when its release is sent, but the key stays locked while that is on its way.
-  const duration releasing{run_.totals[series::release].max_ns()};
-  if (is_explained || from_ns(k.blocked_until_ns) < since(k) + releasing + cleanup_delay)
-    return std::nullopt;
-  return describe(k, progress_state::unconfirmed, "progress_leaked");
-}
-
 key_progress progress_rules::not_due(const check::suspect_key& k) const {
   return describe(k, progress_state::unconfirmed, "progress_not_due");
 }
@@ -170,8 +182,6 @@ key_progress progress_rules::undecided(const check::suspect_key& k,
 }
 
 void add_finding(progress_verdict& to, key_progress found) {
-  const auto is_leak = [](const key_progress& k) { return k.summary.id == "progress_leaked"; };
-  if (is_leak(found) && std::ranges::any_of(to.keys, is_leak)) return;  // one example is enough
   const auto milder = [&](const key_progress& other) { return other.state < found.state; };
   const auto at = std::ranges::find_if(to.keys, milder);
   to.keys.insert(at, std::move(found));

@@ -13,6 +13,14 @@ class progress_rules {
   // external_client.
   progress_rules(const result& r, const lock_kind& lock, features assumed_expiry = {});
 
+  duration expiry() const { return expiry_; }
+  // How long a key may stay locked after a death or a call in doubt.
+  duration abandoned_for() const;
+  // How long a free key may go without a grant because of the job or the kind of lock.
+  duration ordinary_delay() const;
+  // A fair lock may keep a key for a waiter that gave up, which is no leak.
+  bool can_leak() const { return has_.has(feature::lease) && !has_.has(feature::fair); }
+
   // The time by which every lease or session that can explain the blockage has expired.
   time_point due(const check::suspect_key& k) const;
   // When the lease of the last hold has expired, even if its owner leaked it.
@@ -27,7 +35,6 @@ class progress_rules {
   key_progress undecided(const check::suspect_key& k, const std::string& reason) const;
 
  private:
-  std::optional<key_progress> leaked_until_expiry(const check::suspect_key& k) const;
   time_point since(const check::suspect_key& k) const;
   duration allowance(const check::suspect_key& k) const;
   key_progress describe(const check::suspect_key& k, progress_state state, const char* id) const;
@@ -37,7 +44,8 @@ class progress_rules {
   duration expiry_{};          // zero: nothing frees an abandoned lock
   duration longest_option_{};  // such as a sweeper's age or a minimum hold
   time_point disturbed_until_{};
-  bool faulted_ = false;
+  time_point first_fault_ = time_point::max();
+  duration minimum_hold_{};
 };
 
 void add_finding(progress_verdict& to, key_progress found);

@@ -1,4 +1,4 @@
-// Whether the lock could still be acquired at the end of a run.
+// Whether the lock served its clients during a run, and could still be acquired at the end.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/check/unserved_interval.hpp"
 
 namespace lockmark::run {
 
@@ -37,11 +38,29 @@ struct key_progress {
   message summary{"", {}};
 };
 
+enum class unserved_kind : std::uint8_t { leak, blocked_key, starvation, outage };
+
+struct unserved_finding {
+  unserved_kind what = unserved_kind::outage;
+  std::optional<std::uint32_t> key;
+  std::optional<std::uint32_t> client;
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;
+  message summary{"", {}};
+};
+
 struct progress_verdict {
   std::uint64_t suspects = 0;  // keys
   std::uint64_t probed = 0;
   std::vector<key_progress> keys;  // a limited number of findings, the most severe first
+  std::vector<check::unserved_interval> probes;  // what the final probe saw of each key
 
+  std::vector<unserved_finding> unserved;  // a limited number, with leaks first
+  std::int64_t longest_outage_ns = 0;      // in the window, and not excused
+  std::int64_t stopped_ns = 0;             // the length of an outage at the end of the window
+  std::int64_t expiry_ns = 0;              // how long an abandoned key may stay locked
+
+  bool leaks() const { return !unserved.empty() && unserved[0].what == unserved_kind::leak; }
   progress_state state() const { return keys.empty() ? progress_state::ok : keys.front().state; }
   bool stuck() const { return state() == progress_state::stuck; }
 };

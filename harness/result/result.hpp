@@ -101,6 +101,22 @@ struct time_span {
   double until_s = 0;
 };
 
+// The errors and lost locks of one worker in one interval.
+struct trouble {
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;
+  std::size_t worker = 0;
+  tally counts;
+  std::uint64_t errors = 0;
+  std::uint64_t failed_renewals = 0;  // these two as in error_counts
+  std::uint64_t failed_ns = 0;
+};
+
+inline trouble trouble_in(const interval& i, std::size_t worker) {
+  const error_counts& e = i.errors;
+  return {i.start_ns, i.end_ns, worker, i.counts, e.total(), e.failed_renewals, e.failed_ns};
+}
+
 // A change of the cluster that the job's faults did not cause.
 struct cluster_event {
   std::string kind;  // "failover", "split_target" or "read_only"
@@ -157,6 +173,7 @@ struct result {
   std::vector<mark> marks;                 // in the order of time
   std::vector<fault_finding> faults;       // the effect of each fault on the lock
   std::optional<time_span> errors_during;  // from the first interval with errors to the last
+  std::vector<trouble> troubles;           // only if the job has faults
   cluster_report cluster;
   stats::interval_bootstrap bootstrap;
   std::optional<floor_measurement> floor;

@@ -108,6 +108,7 @@ json verdict_section(const result& r) {
   j["cause"] = r.cluster.cause ? message_json(*r.cluster.cause) : json();
   j["stuck"] = r.progress.stuck();
   j["progress"] = progress_section(r);
+  j["unexcused"] = unexcused_section(r);
   j["probe"] = r.probe ? json{{"state", name_of(r.probe->state)}, {"text", r.probe->text}} : json();
   j["errors"] = errors_section(r);
   j["valid"] = r.verdict.valid;
@@ -264,7 +265,9 @@ json faults_section(const result& r) {
                    {"violations", f.violations},
                    {"violations_among_others", f.violations_among_others},
                    {"predicted", prediction_json(f.predicted)},
-                   {"agrees", f.agrees ? json(*f.agrees) : json()}});
+                   {"agrees", f.agrees ? json(*f.agrees) : json()},
+                   {"blocked_ns", f.blocked_ns},
+                   {"harmless", f.is_harmless}});
   }
   return all;
 }
@@ -404,7 +407,7 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.20";
+  j["schema_version"] = "1.21";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);

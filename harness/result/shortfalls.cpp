@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/base/lists.hpp"
+#include "harness/result/excuses.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -27,8 +28,8 @@ std::optional<message> client_shortfall(const result& r) {
   const auto clients = static_cast<double>(r.job.clients_in_all());
   const double busy = mean_busy_clients(r);
   // A backlog behind an injected fault is part of the experiment.
-  const bool fell_behind =
-      r.job.faults.empty() && (busy >= clients || m.unserved_share > tolerated_unserved_share);
+  const bool fell_behind = !has_harmful_faults(r.job) &&
+                           (busy >= clients || m.unserved_share > tolerated_unserved_share);
   if (m.least_clients <= clients && !fell_behind) return std::nullopt;
   const double served_share = std::max(0.01, 1 - m.unserved_share);
   const double needed = std::max({m.least_clients, busy / served_share, clients});
@@ -49,7 +50,7 @@ std::optional<message> explain_backlog(result& r) {
   const auto percent = [](double share) { return fmt::format("{:.3g}", 100 * share); };
   if (cause == "clients") {
     if (auto found = client_shortfall(r)) return found;
-    if (r.bottleneck->advice.id == "bottleneck_clients" && r.job.faults.empty()) {
+    if (r.bottleneck->advice.id == "bottleneck_clients" && !has_harmful_faults(r.job)) {
       r.bottleneck->advice = {"bottleneck_clients_queued", {percent(r.self.queued_share)}};
     }
   } else if (r.self.unserved_share > tolerated_unserved_share) {
@@ -64,14 +65,14 @@ std::optional<message> explain_backlog(result& r) {
 void check_locks_were_held(result& r) {
   constexpr std::uint64_t fewest_losses = 10;
   const tally& n = r.totals.counts;
-  const std::uint64_t lost = n[counter::release_not_owner];
+  const std::uint64_t lost = unexcused_trouble(r).counts[counter::release_not_owner];
   // The lease of an attempt's first key also runs during its further steps.
   const std::int64_t steps_ns = r.job.has_steps() ? r.totals[series::service].max_ns() : 0;
   const bool may_have_expired =
       2 * (steps_ns + r.totals[series::hold].max_ns()) > r.job.lease.count();
   if (found_in(r.job.options, "isolation") == "serializable") return;  // commits may fail
   if (lost < fewest_losses || 2 * lost < n[counter::granted] || may_have_expired) return;
-  if (!r.job.faults.empty() || r.violations() > 0) return;
+  if (r.violations() > 0) return;
   r.shortfalls.push_back(
       {"locks_not_held", {fmt::to_string(lost), fmt::to_string(n[counter::granted])}});
 }

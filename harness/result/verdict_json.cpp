@@ -1,5 +1,6 @@
 // The progress and error verdicts and the changes of the cluster in run.json.
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/excuses.hpp"
 #include "harness/result/json_values.hpp"
 
 namespace lockmark::run {
@@ -14,10 +15,30 @@ json progress_section(const result& r) {
                     {"text", text_of(k.summary)},
                     {"message", message_json(k.summary)}});
   }
-  return {{"state", name_of(r.progress.state())},
-          {"suspect_keys", r.progress.suspects},
-          {"probed_keys", r.progress.probed},
-          {"keys", std::move(keys)}};
+  constexpr std::array kinds{"leak", "blocked_key", "starvation", "outage"};
+  json unserved = json::array();
+  for (const unserved_finding& f : r.progress.unserved) {
+    unserved.push_back({{"kind", kinds.at(static_cast<std::size_t>(f.what))},
+                        {"key", f.key ? json(*f.key) : json()},
+                        {"client", f.client ? json(*f.client) : json()},
+                        {"from_s", to_seconds(duration{f.from_ns - r.window_start_ns})},
+                        {"until_s", to_seconds(duration{f.until_ns - r.window_start_ns})},
+                        {"text", text_of(f.summary)},
+                        {"message", message_json(f.summary)}});
+  }
+  return {{"state", name_of(r.progress.state())}, {"suspect_keys", r.progress.suspects},
+          {"probed_keys", r.progress.probed},     {"keys", std::move(keys)},
+          {"unserved", std::move(unserved)},      {"stopped_ns", r.progress.stopped_ns}};
+}
+
+json unexcused_section(const result& r) {
+  if (r.faults.empty()) return {};
+  const trouble own = unexcused_trouble(r);
+  const std::optional<double> success = undisturbed_success_rate(r);
+  return {{"errors", own.errors},
+          {"release_not_owner", own.counts[counter::release_not_owner]},
+          {"renewals_lost", own.counts[counter::renewals_lost]},
+          {"success_rate", success ? json(*success) : json()}};
 }
 
 json errors_section(const result& r) {

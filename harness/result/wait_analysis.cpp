@@ -34,7 +34,7 @@ std::optional<double> lone_ns(const result& r, series s,
 // A key also stays free after a crash or a release that had no effect.
 bool releases_free_their_keys(const result& r) {
   const tally& n = r.totals.counts;
-  return r.job.faults.empty() && r.found.orphaned == 0 &&
+  return !has_harmful_faults(r.job) && r.found.orphaned == 0 &&
          r.progress.state() == progress_state::ok &&
          n[counter::release_doubt] + n[counter::release_unavailable] == 0;
 }
@@ -192,7 +192,7 @@ bottleneck wait_analysis::hot_key() const {
   // Shorter holds cannot help if there are hardly any.
   if (10 * blocked_ns < wait_ns_) return {"unknown", {"bottleneck_unheld_keys", {share}}};
   const bool many_time_out = 100 * r_.totals.counts[counter::refused_deadline] >= r_.attempts();
-  if (many_time_out && r_.job.faults.empty() && 3 * sums_[part::free] > 2 * wait_ns_ &&
+  if (many_time_out && !has_harmful_faults(r_.job) && 3 * sums_[part::free] > 2 * wait_ns_ &&
       r_.progress.suspects > 0) {
     return {"unknown", {"bottleneck_timed_out_on_free_keys", {}}};
   }

@@ -28,7 +28,8 @@ collector::collector(worker_pool& workers, const history_checker::shape& shape, 
       window_(w),
       sink_(std::move(sink)),
       reader_(journals_of(workers_), shape, w, std::move(limits), std::move(events)),
-      waiting_(workers_.size()) {}
+      waiting_(workers_.size()),
+      keeps_troubles_(shape.keeps_grants) {}
 
 void collector::collect() {
   pool_.fetch();
@@ -39,6 +40,9 @@ void collector::collect() {
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     for (auto& full : workers_[i]->recorder().take()) {
       history().add(std::exchange(full->unchecked, {}));
+      const trouble t = trouble_in(*full, i);
+      const auto lost = t.counts[counter::release_not_owner] + t.counts[counter::renewals_lost];
+      if (keeps_troubles_ && t.errors + lost > 0) troubles_.push_back(t);
       waiting_[i].push_back(std::move(full));
     }
   }
@@ -176,6 +180,7 @@ void collector::finish(std::int64_t end_ns) {
 void collector::fill(result& into) const {
   into.totals = totals_;
   into.errors_during = errors_during_;
+  into.troubles = troubles_;
   into.timeline = timeline_;
   into.bootstrap = bootstrap_;
   into.found = found(into.job);

@@ -74,6 +74,8 @@ class collector {
   std::int64_t merged_until_ns_ = 0;
   interval totals_;
   std::optional<time_span> errors_during_;
+  const bool keeps_troubles_;
+  std::vector<trouble> troubles_;
   std::vector<timeline_point> timeline_;
   stats::interval_bootstrap bootstrap_;
   std::vector<double> in_flight_samples_;

@@ -12,6 +12,7 @@
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
 #include "harness/measure/logged_errors.hpp"
+#include "harness/result/unserved_findings.hpp"
 #include "harness/run/demand.hpp"
 #include "harness/stats/stationarity.hpp"
 #include "harness/trace/key_census.hpp"
@@ -177,6 +178,8 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     draw_conclusions(r);
     co_await check_cluster(r);
     co_await check_progress(r);
+    const features expiry = setup_.external.value_or(external_client{}).assumed_expiry;
+    judge_unserved(r, progress_rules(r, setup_.lock, expiry));
   }
   co_return failure;
 }

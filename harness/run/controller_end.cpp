@@ -185,7 +185,15 @@ task<bool> run_controller::blame_split(result& r) {
 
 // After the server's counters were read, and before the load's sessions close.
 task<void> run_controller::check_progress(result& r) {
-  if (r.found.suspects.empty()) co_return;
+  std::vector<check::suspect_key>& suspects = r.found.suspects;
+  for (const fault_finding& f : r.faults) {
+    for (const std::uint32_t key : f.unasked_keys) {
+      if (f.is_harmless || std::ranges::count(suspects, key, &check::suspect_key::key) > 0)
+        continue;
+      suspects.push_back({.key = key, .since_ns = r.found.last_end_ns, .abandoned = true});
+    }
+  }
+  if (suspects.empty()) co_return;
   const bool agent_lost = std::ranges::any_of(r.hosts, &load_host::lost);
   if (r.how != ending::complete || agent_lost) {
     const char* const why = agent_lost ? "a lost agent may hold it" : "the run ended early";

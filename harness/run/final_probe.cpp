@@ -58,6 +58,7 @@ class final_probe {
   task<void> confirm_one_by_one(session& lock);
   task<void> confirm_server_answers();
   bool is_blocked(const outcome<grant>& answer, const check::suspect_key& k) const;
+  void record(const check::suspect_key& k, time_point refused_from, std::int64_t served_ns);
   void notice_stall();
   bool interrupted() const { return setup_.interrupts != nullptr && *setup_.interrupts > 0; }
 
@@ -153,6 +154,8 @@ task<void> final_probe::confirm_one_by_one(session& lock) {
       overdue_.push_back(k);
       continue;
     }
+    std::erase_if(verdict_.probes, [&k](const auto& seen) { return seen.key == k.key; });
+    record(k, loop_.now(), to_ns(loop_.now()));
     r.deadline = loop_.now() + job.command_timeout;
     [[maybe_unused]] const auto released = co_await lock.release(r);
   }
@@ -182,6 +185,22 @@ bool final_probe::is_blocked(const outcome<grant>& answer, const check::suspect_
          setup_.external.has_value();
 }
 
+void final_probe::record(const check::suspect_key& k, time_point refused_from,
+                         std::int64_t served_ns) {
+  const std::int64_t waited_ns =
+      std::max<std::int64_t>(0, k.blocked_until_ns - to_ns(refused_from));
+  verdict_.probes.push_back({.has_many_clients = true,
+                             .winner_waited = true,
+                             .key = k.key,
+                             .from_ns = k.since_ns,
+                             .until_ns = k.blocked_until_ns,
+                             .granted_ns = k.granted_ns,
+                             .released_ns = k.released_ns,
+                             .served_ns = served_ns,
+                             .doubt_until_ns = k.abandoned ? k.since_ns : 0,
+                             .waited_ns = waited_ns});
+}
+
 task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::suspect_key k) {
   const config::job& job = setup_.job;
   request r{k.key, client, job.lease, {}, job.command_timeout, job.read_share >= 1};
@@ -200,6 +219,7 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
       const bool waited = now - sent > 2 * probe_retry_pause + latency_ && stalled_until_ < sent;
       if (waited) k.blocked_until_ns = to_ns(now);
       if (auto leak = rules_.acquired(k)) add_finding(verdict_, std::move(*leak));
+      record(k, refused_from, to_ns(now));
       r.deadline = now + job.command_timeout;
       // If this fails, the run's clean-up removes the lock.
       [[maybe_unused]] const auto released = co_await lock.release(r);
@@ -217,12 +237,14 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
     refused_from = std::max(refused_from, stalled_until_);
     if (sent >= due && now >= due + max_probe_slice && now - refused_from >= min_refused_for) {
       overdue_.push_back(k);
+      record(k, refused_from, 0);
       co_return false;
     }
     const time_point leak_expires = rules_.leak_expires(k);
     const bool can_confirm_leak = k.reentered && now < leak_expires && leak_expires <= limit_;
     if (due > limit_ && !can_confirm_leak) {
       add_finding(verdict_, rules_.not_due(k));
+      record(k, refused_from, 0);
       co_return false;
     }
     if (now > limit_ + 2 * min_refused_for) break;

@@ -18,6 +18,9 @@ constexpr double least_usual_success = 0.9;
 constexpr std::uint64_t attempts_of_shut_out_client = 3;
 constexpr std::uint64_t grants_beside_shut_out_client = 50;
 
+// The cause of an obligation that errors have refuted although the run had faults.
+constexpr const char* unexcused_errors = "errors";
+
 // Two digits, which neither round up to least_usual_success nor down to zero.
 std::string success_percent(double share) {
   const double percent = 100 * share;
@@ -116,6 +119,15 @@ class run_evidence {
     if (result == "granted_twice") found_.refute(kind::exclusion, text);
   }
 
+  // From format 1.21 on, a run has its unserved intervals. Earlier runs keep the rules that follow
+  // here, which infer them from the longest gap between grants.
+  bool has_intervals() const { return at("/verdict/progress/unserved").is_array(); }
+
+  bool has_harmful_faults() const {
+    return std::ranges::any_of(at("/faults"),
+                               [](const auto& f) { return !f.value("harmless", false); });
+  }
+
   double window_s() const {
     return at("/run/window_s").is_number() ? at("/run/window_s").get<double>() : 0;
   }
@@ -147,7 +159,7 @@ class run_evidence {
         2 * count("/durations/hold/max_ns") > count("/longest_gap/length_ns") ||
         gap_may_be_idle() || !at("/deadlocks").is_null() ||
         at("/verdict/bottleneck/message/id") == "bottleneck_second_connection";
-    return is_complete() && !is_explained && gap_s() >= 1;
+    return !has_intervals() && is_complete() && !is_explained && gap_s() >= 1;
   }
 
   message gap_message() const {
@@ -157,8 +169,12 @@ class run_evidence {
 
   bool never_recovered() const {
     if (at("/faults").empty() || !at("/standby").is_null()) return false;
-    const auto& last = at("/faults").back();
-    return last.value("keys_never", nlohmann::ordered_json()) > 0;
+    const auto left_keys = [](const nlohmann::ordered_json& fault) {
+      return !fault.value("harmless", false) &&
+             fault.value("keys_never", nlohmann::ordered_json()) > 0;
+    };
+    return has_intervals() ? std::ranges::any_of(at("/faults"), left_keys)
+                           : left_keys(at("/faults").back());
   }
 
   void read_progress() {
@@ -174,6 +190,8 @@ class run_evidence {
       found_.leave_open(kind::progress, {"verdict_no_recovery", {}});
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, {"verdict_no_grant", {}});
+    } else if (const auto& first = at("/verdict/progress/unserved/0"); !first.is_null()) {
+      found_.leave_open(kind::progress, saved_message(first.at("message")), first.at("kind"));
     } else if (has_long_gap() && has_failures() && at("/faults").empty()) {
       found_.leave_open(kind::progress, gap_message());
     } else if (at("/verdict/bottleneck/message/id") == "bottleneck_lease_gaps") {
@@ -203,7 +221,9 @@ class run_evidence {
     for (const kind of :
          {kind::load_delivered, kind::calls_answered, kind::valid_timings, kind::full_speed}) {
       if (of == blamed) {
-        is_explained ? found_.leave_open(of) : found_.refute(of, why_spoiled(of));
+        const bool is_beside_faults = of == kind::calls_answered && !at("/faults").empty();
+        is_explained ? found_.leave_open(of)
+                     : found_.refute(of, why_spoiled(of), is_beside_faults ? unexcused_errors : "");
         return;
       }
       found_.prove(of, attempts_);
@@ -249,10 +269,13 @@ class run_evidence {
   // A lock that grants nothing, or stops doing so, has no throughput or latency to pass with.
   void read_grants() {
     if (!at("/standby").is_null()) return;  // its only grant may precede the measurement
-    if (count("/counts/granted") == 0 && at("/faults").empty()) {
+    if (count("/counts/granted") == 0 && !has_harmful_faults()) {
       found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
     } else if (stopped_granting()) {
       found_.leave_open(kind::load_delivered, gap_message());
+    } else if (const auto ns = count("/verdict/progress/stopped_ns"); ns > 0 && has_failures()) {
+      const std::string length = fmt::format("{:.1f}", static_cast<double>(ns) / 1e9);
+      found_.leave_open(kind::load_delivered, {"verdict_stopped_granting", {length}});
     }
   }
 
@@ -268,17 +291,22 @@ class run_evidence {
     if (at("/verdict/checked/all") == false) {
       found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
     }
-    // Killing a holder takes no lock from the others.
+    // In earlier formats, any fault excuses every lost lock, except for the death of a holder.
     const bool may_lose_locks = std::ranges::any_of(
         at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
-    if (const auto lost = lost_locks(); lost && !may_lose_locks)
+    if (const auto lost = lost_locks(); lost && (has_intervals() || !may_lose_locks))
       found_.refute(kind::advisory, *lost);
     if (at("/late_grants/timeout_ignored") == true) {
       found_.refute(kind::advisory,
                     {"verdict_timeout_ignored", {std::to_string(count("/late_grants/count"))}});
     }
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
-    if (!at("/faults").empty() || !at("/standby").is_null()) return;
+    if (!at("/standby").is_null()) return;
+    if (has_harmful_faults()) {
+      const auto& success = at("/verdict/unexcused/success_rate");
+      if (!success.is_number() || success >= least_usual_success) return;
+      return found_.refute(kind::advisory, {"verdict_few_undisturbed", {success_percent(success)}});
+    }
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
     for (const auto& operation : at("/operations")) read_operation(operation);
   }
@@ -299,10 +327,11 @@ class run_evidence {
     const auto share = [](const char* id, std::uint64_t part, std::uint64_t all) {
       return message{id, {std::to_string(part), std::to_string(all)}};
     };
-    if (const std::uint64_t lost = count("/counts/release_not_owner"); lost > 0) {
+    const std::string in = at("/verdict/unexcused").is_null() ? "/counts" : "/verdict/unexcused";
+    if (const std::uint64_t lost = count((in + "/release_not_owner").c_str()); lost > 0) {
       return share("verdict_lost_locks", lost, count("/counts/granted"));
     }
-    if (const std::uint64_t lost = count("/counts/renewals_lost"); lost > 0) {
+    if (const std::uint64_t lost = count((in + "/renewals_lost").c_str()); lost > 0) {
       return share("verdict_lost_renewals", lost, lost + count("/counts/renewals"));
     }
     return std::nullopt;
@@ -407,9 +436,8 @@ void add_conclusion(nlohmann::ordered_json& content, const ledger& limits) {
 ledger under_faults(const ledger& of_run) {
   ledger kept;
   for (obligation o : of_run.all()) {
-    if (o.of == kind::calls_answered || o.of == kind::valid_timings || o.of == kind::full_speed) {
-      continue;
-    }
+    if (o.of == kind::valid_timings || o.of == kind::full_speed) continue;
+    if (o.of == kind::calls_answered && o.cause != unexcused_errors) continue;
     if (o.of == kind::completed && o.is == state::refuted) o.is = state::unknown;
     if (grade_of(o) == grade::undecided && o.cause != "interrupted") o.cause = "incomplete";
     kept.record(std::move(o));

@@ -133,9 +133,8 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
     throw client_broken(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));
   }
   // A search may not return to a leaked key, and every run would wait for a lease to expire.
-  for (const run::key_progress& key : done.result.progress.keys) {
-    if (key.summary.id == "progress_leaked") throw client_broken(text_of(key.summary));
-  }
+  const run::progress_verdict& progress = done.result.progress;
+  if (progress.leaks()) throw client_broken(text_of(progress.unserved.front().summary));
   if (!done.result.shortfalls.empty()) {
     throw study_ended(
         fmt::format("run {} is INVALID: {}", name, text_of(done.result.shortfalls.front())), 3);

@@ -32,6 +32,9 @@ void add_reason(fault_cell& cell, const std::string& reason) {
 
 void add_progress(fault_cell& cell, const json& verdict) {
   const json progress = verdict.value("progress", json());
+  if (const json& all = look(progress, {"unserved"}); !all.empty()) {
+    add_reason(cell, all.at(0).at("text"));
+  }
   if (progress.is_null() || progress.at("keys").empty()) return;
   const std::string state = progress.at("state");
   if (state == "stuck") ++cell.stuck;

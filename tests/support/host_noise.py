@@ -50,7 +50,7 @@ def is_noisy(run):
         return False
     if "too_few_clients" in reasons and not has_enough_clients(run):
         return False
-    if "many_errors" in reasons and not stalls:
+    if {"many_errors", "many_unexcused_errors"}.intersection(reasons) and not stalls:
         return False
     if verdict["incomplete"] and stalls:
         # A stall can cover the whole measurement, so it needs no grant. Shortfalls come first.

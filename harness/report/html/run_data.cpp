@@ -89,6 +89,9 @@ void add_verdict(const subject& s, json& data) {
   data["cluster_cause"] = by_cluster ? text_of(*by_cluster) : "";
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
+  for (const json& finding : s.at({"verdict", "progress", "unserved"})) {
+    if (finding.at("text") != data["progress_note"]) data["blocked_keys"].push_back(finding);
+  }
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
   data["only_stale_tokens"] = r.only_stale_tokens;
   data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));

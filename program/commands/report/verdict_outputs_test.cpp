@@ -18,6 +18,13 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
+// Before format 1.21, the longest gap between grants stood in for the unserved intervals.
+json without_intervals(const run::result& r) {
+  json content = run::to_json(r);
+  content["verdict"]["progress"].erase("unserved");
+  return content;
+}
+
 TEST(verdict_outputs, one_stuck_repetition_fails_its_row_even_if_it_is_invalid) {
   run::sample_run s;
   const row good = row_of({"good", run::to_json(s.r)});
@@ -42,7 +49,7 @@ TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
 
 TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
   const auto verdict_on = [](const run::result& r) {
-    return row_of({"one", run::to_json(r)}).verdict();
+    return row_of({"one", without_intervals(r)}).verdict();
   };
   run::sample_run losing, pausing;
   EXPECT_TRUE(verdict_on(losing.r).is_green());
@@ -61,7 +68,7 @@ TEST(verdict_outputs, a_run_without_a_grant_does_not_pass) {
 }
 
 TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_explains_it) {
-  auto content = run::to_json(run::sample_run().r);
+  auto content = without_intervals(run::sample_run().r);
   content["run"]["window_s"] = 20;
   content["handoff"]["idle_while_wanted_share"] = 0.75;
   content["verdict"]["progress"]["suspect_keys"] = 1;
@@ -81,7 +88,7 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
 }
 
 TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
-  auto content = run::to_json(run::sample_run().r);
+  auto content = without_intervals(run::sample_run().r);
   content["run"].update({{"window_s", 20}, {"keys", 1}});
   content["stages"].push_back("a stage whose rate is zero");
   content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 15e9}};

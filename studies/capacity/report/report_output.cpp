@@ -38,7 +38,8 @@ std::string name_in_job(const json& study) {
 // A search overloads the lock on purpose.
 bool is_sign_of_overload(const verdicts::obligation& o) {
   return o.why.id == "verdict_few_granted" || o.why.id == "verdict_saturated" ||
-         o.why.id == "verdict_shut_out" || o.why.id == "verdict_no_grant";
+         o.why.id == "verdict_shut_out" || o.why.id == "verdict_no_grant" ||
+         o.cause == "starvation";
 }
 
 // What the runs show about the lock itself. Their timings are judged step by step instead.

@@ -382,10 +382,10 @@ void gate_bench::end_pair(const report::recorded_run& candidate) {
 
 void gate_bench::show_progress(std::size_t pair) {
   const bool looks_worse = session_ && session_->is_far_worse_so_far();
-  runner_.announce("gate", fmt::format("{}, {}: {}", place_text(pair),
-                                       time_left(to_seconds(runner_.now() - began_)),
-                                       looks_worse ? "the candidate looks much worse"
-                                                   : "no clear difference yet"));
+  runner_.announce(
+      "gate",
+      fmt::format("{}, {}: {}", place_text(pair), time_left(to_seconds(runner_.now() - began_)),
+                  looks_worse ? "the candidate looks much worse" : "no clear difference yet"));
 }
 
 // Shows the changes in the last pair.

@@ -44,7 +44,7 @@ sheet_section row_counts(const std::vector<row>& rows) {
        [](const row& r) { return r.only_stale_tokens; });
   tell("STUCK: a key could not be acquired although no client held it",
        [](const row& r) { return r.stuck(); });
-  tell("with errors although no fault was injected",
+  tell("with errors without a fault to explain them",
        [](const row& r) { return r.unexpected_errors; });
   tell("INVALID: do not use the results", [](const row& r) { return r.complete && !r.valid; });
   tell("incomplete: only partial results are available", [](const row& r) { return !r.complete; });

@@ -1,0 +1,140 @@
+#include "harness/result/excuses.hpp"
+
+#include <algorithm>
+#include <span>
+#include <tuple>
+
+#include "harness/base/invariant.hpp"
+
+namespace lockmark::run {
+namespace {
+
+// Errors that are closer together than this belong to one episode.
+constexpr std::int64_t episode_gap_ns = 1'500'000'000;
+
+std::int64_t time_in(const result& r, double at_s) {
+  return r.window_start_ns + static_cast<std::int64_t>(at_s * 1e9);
+}
+
+// The earliest start of the calls that failed. A call without a reply is counted long after that.
+std::int64_t earliest_call_ns(const result& r, const trouble& t) {
+  const bool was_silent = t.counts[counter::doubt_deadline] > 0;
+  return t.from_ns - (was_silent ? (r.job.longest_wait() + r.job.command_timeout).count() : 0);
+}
+
+// A library without a timeout does not reply while any other client keeps the key.
+bool concerns(const excuse& e, const trouble& t) {
+  return !e.participant || *e.participant == t.worker || t.counts[counter::doubt_deadline] > 0;
+}
+
+// A fault excuses the errors while it lasts. It also excuses a whole episode that begins with it,
+// however slowly the client recovers, but not one from which the client never does.
+void add_unexcused(const result& r, const std::vector<excuse>& excuses,
+                   std::span<const trouble> episode, trouble& sum) {
+  const trouble& first = episode.front();
+  const bool never_ends =
+      episode.back().until_ns + episode_gap_ns > r.window_start_ns + r.window_ns;
+  for (const trouble& t : episode) {
+    const auto covers = [&](const excuse& e) {
+      if (!concerns(e, t) || t.until_ns < e.from_ns) return false;
+      if (earliest_call_ns(r, t) <= e.until_ns) return true;
+      const std::int64_t due_ns = e.until_ns + reconnect_ns;
+      if (earliest_call_ns(r, episode.back()) <= due_ns) return true;
+      return !never_ends && first.until_ns >= e.from_ns && earliest_call_ns(r, first) <= due_ns;
+    };
+    if (std::ranges::any_of(excuses, covers)) continue;
+    sum.from_ns = sum.errors == 0 ? t.until_ns : std::min(sum.from_ns, t.until_ns);
+    sum.counts += t.counts;
+    sum.errors += t.errors;
+    sum.failed_renewals += t.failed_renewals;
+    sum.failed_ns += t.failed_ns;
+  }
+}
+
+trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
+  std::vector<trouble> all = r.troubles;
+  std::erase_if(all, [](const trouble& t) { return t.errors == 0; });
+  std::ranges::sort(all, {}, [](const trouble& t) { return std::tuple(t.worker, t.from_ns); });
+  trouble sum;
+  for (auto first = all.begin(); first != all.end();) {
+    auto last = std::adjacent_find(first, all.end(), [](const trouble& a, const trouble& b) {
+      return a.worker != b.worker || b.from_ns - a.until_ns > episode_gap_ns;
+    });
+    if (last != all.end()) ++last;
+    add_unexcused(r, excuses, {std::exchange(first, last), last}, sum);
+  }
+  // A connection that was idle during a fault fails at its next use, whenever that is.
+  const bool follows_fault = std::ranges::any_of(
+      excuses, [&](const excuse& e) { return e.blocks_keys && e.from_ns <= sum.from_ns; });
+  return follows_fault && sum.errors <= r.job.clients_in_all() ? trouble{} : sum;
+}
+
+}  // namespace
+
+std::vector<excuse> fault_excuses(const result& r) {
+  std::vector<excuse> all;
+  // The faults of a merged run are unknown, and so are those whose keys were not checked.
+  const bool are_unknown =
+      std::ranges::count(r.marks, true, &mark::is_of_job) > std::ssize(r.faults);
+  if ((r.faults.empty() || are_unknown) && has_harmful_faults(r.job)) {
+    all.push_back({0, r.window_start_ns + r.window_ns});
+  }
+  for (const fault_finding& f : r.faults) {
+    if (f.is_harmless) continue;
+    const bool is_death = f.participant && f.for_s == 0;
+    all.push_back({time_in(r, f.at_s), time_in(r, f.at_s + f.for_s), f.participant, !is_death});
+  }
+  return all;
+}
+
+std::int64_t covered_ns(std::vector<excuse> all, std::int64_t from_ns, std::int64_t until_ns) {
+  invariant(from_ns <= until_ns, "a period does not end before it begins");
+  std::erase_if(all, [=](const excuse& e) { return e.until_ns < from_ns || e.from_ns > until_ns; });
+  std::ranges::sort(all, {}, &excuse::from_ns);
+  std::int64_t sum_ns = 0;
+  for (const excuse& e : all) {
+    const std::int64_t start_ns = std::max(from_ns, e.from_ns);
+    from_ns = std::clamp(e.until_ns, start_ns, until_ns);
+    sum_ns += from_ns - start_ns;
+  }
+  return sum_ns;
+}
+
+trouble unexcused_trouble(const result& r) {
+  const std::vector<excuse> excuses = fault_excuses(r);
+  if (excuses.empty()) return trouble_in(r.totals, 0);
+  trouble sum = unexcused_errors(r, excuses);
+  // A holder learns only at its next call that a fault has taken its lock.
+  const std::int64_t unaware_ns = r.totals[series::hold].max_ns() + reconnect_ns;
+  for (const counter lost : {counter::release_not_owner, counter::renewals_lost}) {
+    sum.counts[lost] = 0;
+    for (const trouble& t : r.troubles) {
+      const auto covers = [&](const excuse& e) {
+        return concerns(e, t) && t.until_ns >= e.from_ns && t.from_ns <= e.until_ns + unaware_ns;
+      };
+      if (std::ranges::none_of(excuses, covers)) sum.counts[lost] += t.counts[lost];
+    }
+    invariant(sum.counts[lost] <= r.totals.counts[lost], "excuses add no lost locks");
+  }
+  return sum;
+}
+
+std::optional<double> undisturbed_success_rate(const result& r) {
+  constexpr std::uint64_t fewest_attempts = 30;
+  std::vector<excuse> excuses = fault_excuses(r);
+  if (excuses.empty()) return r.attempts() > 0 ? std::optional(r.success_rate()) : std::nullopt;
+  for (excuse& e : excuses) {
+    e.until_ns += r.progress.expiry_ns + r.job.longest_wait().count() + reconnect_ns;
+  }
+  std::uint64_t granted = 0;
+  std::uint64_t all = 0;
+  for (const timeline_point& p : r.timeline) {
+    if (covered_ns(excuses, time_in(r, p.at_s), time_in(r, p.at_s + p.length_s)) > 0) continue;
+    granted += p.granted;
+    all += p.granted + p.not_granted;
+  }
+  if (all < fewest_attempts) return std::nullopt;
+  return static_cast<double>(granted) / static_cast<double>(all);
+}
+
+}  // namespace lockmark::run

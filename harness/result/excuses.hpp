@@ -1,0 +1,31 @@
+// What the job's faults and the host's stalls excuse. Each excuse has a start, an end and a scope.
+// Unserved intervals, errors, lost locks and failed attempts count as far as no excuse covers them.
+#pragma once
+
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+
+// The time that clients get after a fault to notice that it is over, and to connect again.
+inline constexpr std::int64_t reconnect_ns = 3'000'000'000;
+
+struct excuse {
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;
+  std::optional<std::uint32_t> participant{};  // whose calls may fail; unset: everyone's
+  bool blocks_keys = true;  // false for a death, whose keys the history marks one by one
+};
+
+// One for each fault that is not harmless.
+std::vector<excuse> fault_excuses(const result& r);
+
+// How much of this period the excuses cover together.
+std::int64_t covered_ns(std::vector<excuse> all, std::int64_t from_ns, std::int64_t until_ns);
+
+// The sum of the errors and lost locks that no fault excuses.
+trouble unexcused_trouble(const result& r);
+
+// Of the attempts that no fault can have affected. Nothing if they are too few to tell.
+std::optional<double> undisturbed_success_rate(const result& r);
+
+}  // namespace lockmark::run

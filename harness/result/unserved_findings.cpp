@@ -1,0 +1,250 @@
+#include "harness/result/unserved_findings.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "harness/base/invariant.hpp"
+#include "harness/result/excuses.hpp"
+
+namespace lockmark::run {
+namespace {
+
+using check::unserved_interval;
+using check::unserved_scope;
+
+// Shorter intervals happen on healthy systems, through garbage collection or a lost packet.
+constexpr std::int64_t least_unserved_ns = 1'000'000'000;
+// Intervals that end just when a lease expires are no accident, so their sum needs only this much.
+constexpr std::int64_t least_leaked_ns = 500'000'000;
+// Attempts that do not wait run no stopwatch. This many in a row count for the time between them.
+constexpr double least_denials = 3;
+// An acquire and a hand-off together take at most as long as this many releases.
+constexpr std::int64_t releases_per_handoff = 8;
+constexpr std::size_t most_unserved_findings = 20;
+
+class interval_judge {
+ public:
+  interval_judge(const result& r, const progress_rules& rules)
+      : run_(r),
+        rules_(rules),
+        faults_(fault_excuses(r)),
+        end_ns_(r.window_start_ns + r.window_ns) {
+    pauses_.push_back({0, r.window_start_ns});
+    for (const freeze& f : r.totals.freezes) pauses_.push_back({f.from_ns, f.until_ns()});
+  }
+
+  // The time that nothing excuses, or 0 if that is no more than `least_ns` beyond ordinary delays.
+  std::int64_t remainder_ns(const unserved_interval& i, std::int64_t least_ns,
+                            std::vector<excuse> excuses = {}) const {
+    const std::int64_t usual_ns = least_ns + ordinary_delay_ns(i);
+    if (i.length_ns() <= usual_ns) return 0;
+    add_excuses(i, excuses);
+    const std::int64_t excused_ns = covered_ns(std::move(excuses), i.from_ns, i.until_ns);
+    const std::int64_t rest_ns = i.length_ns() - excused_ns;
+    const double denials = static_cast<double>(std::max(i.denials, i.losses)) *
+                           static_cast<double>(rest_ns) / static_cast<double>(i.length_ns());
+    const std::int64_t shown_ns = denials >= least_denials ? rest_ns : i.waited_ns - excused_ns;
+    return shown_ns > usual_ns ? rest_ns : 0;
+  }
+
+  // The key was refused until the lease of its last hold expired, and no longer. A request that is
+  // simply ignored looks the same if it waits for one lease, but then the next one does not wait.
+  bool looks_leaked(const unserved_interval& i) const {
+    const bool was_contested = i.winner_waited || static_cast<double>(i.requests) > least_denials;
+    return may_be_leaked(i) && was_contested && i.served_ns != 0 &&
+           i.until_ns >= i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) &&
+           remainder_ns(i, 0) > 0;
+  }
+
+  // Leaks are named only if they explain most of the intervals that are about as long.
+  bool shows_leaks(const std::vector<unserved_interval>& all) const {
+    std::int64_t leaked_ns = 0;
+    std::int64_t votes = 0;
+    for (const unserved_interval& i : all) {
+      if (looks_leaked(i)) {
+        leaked_ns += remainder_ns(i, 0);
+        ++votes;
+      } else if (i.scope == unserved_scope::key && i.granted_ns != 0 && !may_be_leaked(i)) {
+        votes -= remainder_ns(i, run_.job.lease.count() / 2) > 0 ? 1 : 0;
+      }
+    }
+    return votes > 0 && leaked_ns >= least_leaked_ns;
+  }
+
+  bool lasts_to_the_end(const unserved_interval& i) const {
+    return i.until_ns >= end_ns_ - (i.served_ns == 0 ? least_unserved_ns : 0);
+  }
+
+ private:
+  std::int64_t ordinary_delay_ns(const unserved_interval& i) const {
+    // In an outage, the latest release is slow because of the outage.
+    const std::int64_t release_ns = i.scope == unserved_scope::all ? 0 : i.latency_ns;
+    return rules_.ordinary_delay().count() +
+           (releases_per_handoff * std::max(release_ns, median_release_ns_));
+  }
+
+  std::int64_t expiry_error_ns(const unserved_interval& i) const {
+    return std::min(run_.job.lease.count() / 10, least_leaked_ns) + ordinary_delay_ns(i);
+  }
+
+  bool may_be_leaked(const unserved_interval& i) const {
+    if (i.scope != unserved_scope::key || i.released_ns == 0 || !rules_.can_leak()) return false;
+    const std::int64_t earliest_ns = i.granted_ns + run_.job.lease.count() - expiry_error_ns(i);
+    return (i.served_ns == 0 || i.served_ns >= earliest_ns) &&
+           i.until_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i);
+  }
+
+  void add_excuses(const unserved_interval& i, std::vector<excuse>& to) const {
+    to.insert(to.end(), pauses_.begin(), pauses_.end());
+    const std::int64_t expiry_ns = rules_.abandoned_for().count();
+    // An outage is reported even if a failed call explains it, unless a fault explains that call.
+    bool excuses_doubt = i.scope != unserved_scope::all;
+    for (excuse e : faults_) {
+      e.until_ns += reconnect_ns;
+      excuses_doubt |= i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
+      // Until its next grant, a key may be locked by a request that the fault delayed or undid.
+      // That is no reason for one client to stay without a grant for good.
+      const bool is_shut_out = i.scope == unserved_scope::client && lasts_to_the_end(i);
+      if (i.granted_ns <= e.until_ns && !is_shut_out) e.until_ns += expiry_ns;
+      if (e.blocks_keys) to.push_back(e);
+    }
+    if (i.doubt_until_ns != 0 && excuses_doubt) {
+      to.push_back({i.doubt_from_ns, i.doubt_until_ns + expiry_ns});
+    }
+  }
+
+  const result& run_;
+  const progress_rules& rules_;
+  const std::vector<excuse> faults_;
+  const std::int64_t end_ns_;
+  const std::int64_t median_release_ns_ = run_.totals[series::release].value_at_quantile(0.5);
+  std::vector<excuse> pauses_;
+};
+
+// The checks may have seen only some keys or one agent's clients, but the gaps cover every grant.
+bool is_no_outage(const result& r, const unserved_interval& i) {
+  const std::int64_t from_ns = std::max(i.from_ns, r.window_start_ns);
+  const std::int64_t until_ns = std::min(i.until_ns, r.window_start_ns + r.window_ns);
+  const auto contains_it = [=](const gap& g) {
+    return g.began_ns <= from_ns + check::prompt_ns &&
+           g.began_ns + g.length_ns >= until_ns - check::prompt_ns;
+  };
+  const bool is_partial = r.found.coverage.is_partial() || !r.hosts.empty();
+  return i.scope == unserved_scope::all && is_partial &&
+         std::ranges::none_of(r.found.gaps, contains_it);
+}
+
+std::vector<excuse> explained_by(const std::vector<unserved_finding>& found,
+                                 const unserved_interval& i) {
+  std::vector<excuse> all;
+  for (const unserved_finding& f : found) {
+    const bool is_related = f.what == unserved_kind::outage || i.scope == unserved_scope::all ||
+                            f.key == i.key || f.client == i.client;
+    if (is_related) all.push_back({f.from_ns, f.until_ns});
+  }
+  return all;
+}
+
+unserved_finding finding_of(const result& r, const unserved_interval& i, bool is_leak) {
+  const auto seconds = [&r](std::int64_t ns) {
+    return fmt::format("{:.1f}", std::max(0.0, to_seconds(duration{ns - r.window_start_ns})));
+  };
+  const auto make = [&](unserved_kind what, const char* id, std::optional<std::uint32_t> key,
+                        std::optional<std::uint32_t> client) {
+    message text{id, {}};
+    if (client) {
+      text.values = {fmt::to_string(*client / r.job.clients),
+                     fmt::to_string(*client % r.job.clients)};
+    }
+    if (key) text.values.push_back(fmt::to_string(*key));
+    text.values.insert(text.values.end(), {seconds(i.from_ns), seconds(i.until_ns)});
+    return unserved_finding{what, key, client, i.from_ns, i.until_ns, std::move(text)};
+  };
+  using enum unserved_kind;
+  if (is_leak) return make(leak, "unserved_leak", i.key, {});
+  if (i.scope == unserved_scope::all) return make(outage, "unserved_all", {}, {});
+  if (i.scope == unserved_scope::client) return make(starvation, "unserved_client", {}, i.client);
+  if (i.has_many_clients) return make(blocked_key, "unserved_key", i.key, {});
+  return make(starvation, "unserved_request", i.key, i.client);
+}
+
+// The final probe continues the interval of a key that was not granted again during the load.
+std::vector<unserved_interval> with_probes(const result& r) {
+  std::vector<unserved_interval> all = r.found.intervals;
+  for (const unserved_interval& probed : r.progress.probes) {
+    if (probed.waited_ns == 0) continue;
+    const auto open = std::ranges::find_if(all, [&](const unserved_interval& i) {
+      return i.scope == unserved_scope::key && i.key == probed.key && i.served_ns == 0 &&
+             i.granted_ns == probed.granted_ns;
+    });
+    if (open == all.end()) {
+      all.push_back(probed);
+      continue;
+    }
+    open->until_ns = std::max(open->until_ns, probed.until_ns);
+    open->served_ns = probed.served_ns;
+    open->waited_ns += probed.waited_ns;
+    open->winner_waited = open->has_many_clients = true;
+  }
+  std::erase_if(all, [&r](const unserved_interval& i) { return is_no_outage(r, i); });
+  return all;
+}
+
+// The load may never ask again for a key that a fault's victim held.
+void add_probed_recovery(const result& r, fault_finding& f) {
+  if (f.unasked_keys.empty()) return;
+  const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
+  for (const std::uint32_t key : f.unasked_keys) {
+    const auto probed = std::ranges::find(r.progress.probes, key, &unserved_interval::key);
+    const bool was_probed = probed != r.progress.probes.end();
+    if (was_probed && probed->waited_ns > 0) {
+      f.blocked_ns = std::max(f.blocked_ns, probed->until_ns - at_ns);
+    }
+    if (was_probed && probed->served_ns != 0) {
+      f.recovery_ns = std::max(f.recovery_ns.value_or(0), probed->served_ns - at_ns);
+    } else {
+      ++f.keys_never;
+    }
+  }
+  if (f.keys_never > 0) f.recovery_ns.reset();
+}
+
+}  // namespace
+
+void judge_unserved(result& r, const progress_rules& rules) {
+  for (fault_finding& f : r.faults) add_probed_recovery(r, f);
+  progress_verdict& verdict = r.progress;
+  verdict.expiry_ns = rules.abandoned_for().count();
+  const interval_judge judge(r, rules);
+  std::vector<unserved_interval> all = with_probes(r);
+  const bool has_leaks = judge.shows_leaks(all);
+  const auto others = std::ranges::stable_partition(
+      all, [&](const unserved_interval& i) { return has_leaks && judge.looks_leaked(i); });
+  std::ranges::sort(all.begin(), others.begin(), {}, &unserved_interval::from_ns);
+  std::ranges::sort(others, {}, [](const unserved_interval& i) {
+    return std::tuple(-i.requests, i.scope, i.from_ns);
+  });
+  for (auto i = all.begin(); i != all.end(); ++i) {
+    invariant(i->served_ns == 0 || i->until_ns <= i->served_ns, "a grant ends an interval");
+    if (i->scope == unserved_scope::all) {
+      const std::int64_t end_ns = r.window_start_ns + r.window_ns;
+      const std::int64_t in_window_ns =
+          judge.remainder_ns(*i, least_unserved_ns, {{end_ns, window::never}});
+      verdict.longest_outage_ns = std::max(verdict.longest_outage_ns, in_window_ns);
+      if (in_window_ns > 0 && judge.lasts_to_the_end(*i)) verdict.stopped_ns = end_ns - i->from_ns;
+    }
+    if (verdict.unserved.size() == most_unserved_findings) continue;
+    const bool is_leak = i < others.begin();
+    if (is_leak ||
+        judge.remainder_ns(*i, least_unserved_ns, explained_by(verdict.unserved, *i)) > 0) {
+      verdict.unserved.push_back(finding_of(r, *i, is_leak));
+    }
+  }
+  if (!has_leaks) return;
+  add_finding(verdict, {all.front().key, progress_state::unconfirmed, all.front().length_ns(),
+                        rules.expiry().count(), verdict.unserved.front().summary});
+}
+
+}  // namespace lockmark::run
