@@ -71,10 +71,10 @@ run::coverage read_coverage(const wire::Findings::Coverage& from,
 }
 
 using unserved = check::unserved_interval;
-constexpr std::array unserved_times{&unserved::from_ns,       &unserved::until_ns,
-                                    &unserved::granted_ns,    &unserved::released_ns,
-                                    &unserved::served_ns,     &unserved::doubt_from_ns,
-                                    &unserved::doubt_until_ns};
+constexpr std::array unserved_times{&unserved::from_ns,        &unserved::until_ns,
+                                    &unserved::granted_ns,     &unserved::released_ns,
+                                    &unserved::served_ns,      &unserved::doubt_from_ns,
+                                    &unserved::doubt_until_ns, &unserved::stray_ns};
 constexpr std::array unserved_amounts{&unserved::waited_ns, &unserved::latency_ns,
                                       &unserved::requests, &unserved::denials};
 

@@ -76,6 +76,7 @@ void unserved_log::failed(const seat_state& s, const event& e) {
   key_state& k = *s.key;
   const bool is_in_doubt = static_cast<answer>(e.token) == answer::in_doubt;
   if (is_in_doubt) note_doubt(k, e.cut ? e.at_ns : s.since_ns, e.at_ns);
+  if (is_in_doubt) k.stray_ns = e.at_ns;
   const bool was_refused = s.was_refused && !is_in_doubt;
   const auto count_in = [&](watch& w) {
     extend(w, k, e);
@@ -182,6 +183,7 @@ void unserved_log::extend(watch& w, key_state& k, const event& e) const {
   i.client = e.client;
   i.until_ns = e.at_ns;
   i.latency_ns = latency_ns_;
+  i.stray_ns = std::max(i.stray_ns, k.stray_ns);
   if (i.doubt_until_ns == 0) i.doubt_from_ns = k.doubt_from_ns;
   const bool has_history = k.unserved.open.granted_ns != 0;
   i.doubt_until_ns =

@@ -58,6 +58,7 @@ class unserved_log {
     watch unserved;
     std::int64_t doubt_from_ns = 0;
     std::int64_t doubt_until_ns = 0;
+    std::int64_t stray_ns = 0;
     std::array<std::uint32_t, 5> in_step{};
     std::uint32_t users = 0;
     std::uint32_t seats = 0;  // the XOR of its users, which is the seat itself if there is one

@@ -28,6 +28,8 @@ struct unserved_interval {
   // From the first to the last call in doubt or death that may have left one of its keys locked.
   std::int64_t doubt_from_ns = 0;
   std::int64_t doubt_until_ns = 0;
+  // The last acquire in doubt, however long ago. It may still reach the server.
+  std::int64_t stray_ns = 0;
 
   std::int64_t waited_ns = 0;   // the part in which a request waited for a free key
   std::int64_t latency_ns = 0;  // of the latest release, on any key

@@ -99,6 +99,11 @@ void apply_error_verdict(result& r) {
       r.why = fmt::format("{}, and {}", cause->text, r.why);
     } else if (cause->text == no_external_reply) {
       r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
+    } else if (r.server_replied == true) {
+      r.why.replace(0, end,
+                    "every call of the lock client fails, although its server replies; most common "
+                    "error: " +
+                        cause->text);
     } else {
       r.why.insert(end, "; most common error: " + cause->text);
     }

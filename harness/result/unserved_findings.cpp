@@ -14,8 +14,9 @@ namespace {
 using check::unserved_interval;
 using check::unserved_scope;
 
-// Shorter intervals happen on healthy systems, through garbage collection or a lost packet.
-constexpr std::int64_t least_unserved_ns = 1'000'000'000;
+// Shorter intervals happen on healthy systems, through garbage collection or a lost packet. This is
+// just below the default wait timeout, so one attempt that waits in vain for a free key is enough.
+constexpr std::int64_t least_unserved_ns = 900'000'000;
 // Intervals that end just when a lease expires are no accident, so their sum needs only this much.
 constexpr std::int64_t least_leaked_ns = 500'000'000;
 // Attempts that do not wait run no stopwatch. This many in a row count for the time between them.
@@ -37,10 +38,10 @@ class interval_judge {
 
   // The time that nothing excuses, or 0 if that is no more than `least_ns` beyond ordinary delays.
   std::int64_t remainder_ns(const unserved_interval& i, std::int64_t least_ns,
-                            std::vector<excuse> excuses = {}) const {
+                            std::vector<excuse> excuses = {}, bool awaits_expiry = true) const {
     const std::int64_t usual_ns = least_ns + ordinary_delay_ns(i);
     if (i.length_ns() <= usual_ns) return 0;
-    add_excuses(i, excuses);
+    add_excuses(i, awaits_expiry, excuses);
     const std::int64_t excused_ns = covered_ns(std::move(excuses), i.from_ns, i.until_ns);
     const std::int64_t rest_ns = i.length_ns() - excused_ns;
     const double denials = static_cast<double>(std::max(i.denials, i.losses)) *
@@ -53,7 +54,7 @@ class interval_judge {
   // simply ignored looks the same if it waits for one lease, but then the next one does not wait.
   bool looks_leaked(const unserved_interval& i) const {
     const bool was_contested = i.winner_waited || static_cast<double>(i.requests) > least_denials;
-    return may_be_leaked(i) && was_contested && i.served_ns != 0 &&
+    return may_be_leaked(i) && was_contested && i.served_ns != 0 && i.stray_ns == 0 &&
            i.until_ns >= i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) &&
            remainder_ns(i, 0) > 0;
   }
@@ -73,8 +74,34 @@ class interval_judge {
     return votes > 0 && leaked_ns >= least_leaked_ns;
   }
 
+  // Among many keys, each may be blocked for only one short wait. These timeouts count together.
+  std::vector<unserved_interval> repeated_timeouts(std::vector<unserved_interval> all) const {
+    std::erase_if(all, [this](const unserved_interval& i) {
+      return i.scope != unserved_scope::key || i.denials == 0 || i.waited_ns <= check::prompt_ns ||
+             remainder_ns(i, check::prompt_ns) == 0;
+    });
+    std::int64_t sum_ns = 0;
+    for (const unserved_interval& i : all) sum_ns += std::min(i.waited_ns, remainder_ns(i, 0));
+    const bool are_many = static_cast<double>(all.size()) >= least_denials;
+    all.resize(are_many && sum_ns > least_unserved_ns ? std::min(all.size(), most_unserved_findings)
+                                                      : 0);
+    return all;
+  }
+
   bool lasts_to_the_end(const unserved_interval& i) const {
     return i.until_ns >= end_ns_ - (i.served_ns == 0 ? least_unserved_ns : 0);
+  }
+
+  // An expiry excuses a wait only if the load has seen it happen.
+  bool is_finding(const unserved_interval& i, const std::vector<excuse>& explained) const {
+    const bool is_open = lasts_to_the_end(i) && i.requests > 0;
+    return remainder_ns(i, least_unserved_ns, explained) > 0 ||
+           (is_open && remainder_ns(i, least_unserved_ns, in_window(explained), false) > 0);
+  }
+
+  std::vector<excuse> in_window(std::vector<excuse> others = {}) const {
+    others.push_back({end_ns_, window::never});
+    return others;
   }
 
  private:
@@ -96,21 +123,22 @@ class interval_judge {
            i.until_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i);
   }
 
-  void add_excuses(const unserved_interval& i, std::vector<excuse>& to) const {
+  void add_excuses(const unserved_interval& i, bool awaits_expiry, std::vector<excuse>& to) const {
     to.insert(to.end(), pauses_.begin(), pauses_.end());
     const std::int64_t expiry_ns = rules_.abandoned_for().count();
     // An outage is reported even if a failed call explains it, unless a fault explains that call.
     bool excuses_doubt = i.scope != unserved_scope::all;
     for (excuse e : faults_) {
+      // Until its next grant, a key may be locked by a release that a server's fault undid, or by
+      // an acquire that a fault held back.
+      const bool may_be_undone = !e.participant && i.granted_ns <= e.until_ns;
       e.until_ns += reconnect_ns;
       excuses_doubt |= i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
-      // Until its next grant, a key may be locked by a request that the fault delayed or undid.
-      // That is no reason for one client to stay without a grant for good.
-      const bool is_shut_out = i.scope == unserved_scope::client && lasts_to_the_end(i);
-      if (i.granted_ns <= e.until_ns && !is_shut_out) e.until_ns += expiry_ns;
+      const bool may_be_late = i.stray_ns >= e.from_ns && i.granted_ns <= e.until_ns;
+      if (awaits_expiry && (may_be_undone || may_be_late)) e.until_ns += expiry_ns;
       if (e.blocks_keys) to.push_back(e);
     }
-    if (i.doubt_until_ns != 0 && excuses_doubt) {
+    if (i.doubt_until_ns != 0 && excuses_doubt && awaits_expiry) {
       to.push_back({i.doubt_from_ns, i.doubt_until_ns + expiry_ns});
     }
   }
@@ -231,16 +259,26 @@ void judge_unserved(result& r, const progress_rules& rules) {
     if (i->scope == unserved_scope::all) {
       const std::int64_t end_ns = r.window_start_ns + r.window_ns;
       const std::int64_t in_window_ns =
-          judge.remainder_ns(*i, least_unserved_ns, {{end_ns, window::never}});
+          judge.remainder_ns(*i, least_unserved_ns, judge.in_window());
       verdict.longest_outage_ns = std::max(verdict.longest_outage_ns, in_window_ns);
       if (in_window_ns > 0 && judge.lasts_to_the_end(*i)) verdict.stopped_ns = end_ns - i->from_ns;
     }
     if (verdict.unserved.size() == most_unserved_findings) continue;
     const bool is_leak = i < others.begin();
-    if (is_leak ||
-        judge.remainder_ns(*i, least_unserved_ns, explained_by(verdict.unserved, *i)) > 0) {
+    if (is_leak || judge.is_finding(*i, explained_by(verdict.unserved, *i))) {
       verdict.unserved.push_back(finding_of(r, *i, is_leak));
     }
+  }
+  if (verdict.unserved.empty()) {
+    for (const auto& i : judge.repeated_timeouts(all)) {
+      verdict.unserved.push_back(finding_of(r, i, false));
+    }
+  }
+  const auto is_long = [](const unserved_interval& i) { return i.length_ns() > least_unserved_ns; };
+  if (verdict.unserved.empty() &&
+      std::ranges::count_if(all, is_long) >= check::most_unserved_intervals) {
+    add_finding(verdict,
+                {.state = progress_state::unconfirmed, .summary = {"unserved_unknown", {}}});
   }
   if (!has_leaks) return;
   add_finding(verdict, {all.front().key, progress_state::unconfirmed, all.front().length_ns(),

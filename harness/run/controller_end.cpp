@@ -188,8 +188,7 @@ task<void> run_controller::check_progress(result& r) {
   std::vector<check::suspect_key>& suspects = r.found.suspects;
   for (const fault_finding& f : r.faults) {
     for (const std::uint32_t key : f.unasked_keys) {
-      if (f.is_harmless || std::ranges::count(suspects, key, &check::suspect_key::key) > 0)
-        continue;
+      if (std::ranges::count(suspects, key, &check::suspect_key::key) > 0) continue;
       suspects.push_back({.key = key, .since_ns = r.found.last_end_ns, .abandoned = true});
     }
   }

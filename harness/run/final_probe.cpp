@@ -198,6 +198,7 @@ void final_probe::record(const check::suspect_key& k, time_point refused_from,
                              .released_ns = k.released_ns,
                              .served_ns = served_ns,
                              .doubt_until_ns = k.abandoned ? k.since_ns : 0,
+                             .stray_ns = k.abandoned ? k.since_ns : 0,
                              .waited_ns = waited_ns});
 }
 

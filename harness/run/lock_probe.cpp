@@ -359,8 +359,10 @@ task<void> lock_probe::finish(bool load_follows) {
   } catch (const std::exception&) {
     held_.clear();  // the load meets the same error and reports it
   }
-  co_await clients_.close();
+  const std::string error = co_await clients_.close();
   if (!load_follows) co_return;
+  // An adapter that has died may have left the key locked, which the load would blame on the lock.
+  if (setup_.external && was_granted_ && !error.empty() && !interrupted()) throw no_server(error);
   // A server needs a moment to notice that a connection was closed.
   time_point until = loop_.now() + doctor::retry_interval;
   if (setup_.lock.has.has(feature::lease)) until = std::max(until, may_be_held_until_);

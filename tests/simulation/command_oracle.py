@@ -1,7 +1,7 @@
 """Checks what a whole command concluded: its grade, exit status, limits and text."""
 import statistics
 
-from finding_oracle import EITHER, MUST, MUST_NOT, check_findings, expected_findings
+from finding_oracle import MUST, MUST_NOT, check_findings, expected_findings
 from generator import LOCK, OTHER_LOCK
 from number_oracle import check_numbers, outside, recovery_bounds, true_tps
 
@@ -119,9 +119,3 @@ def judge(played):
     check = {"table": check_table, "gate": check_gate, "capacity": check_capacity}
     problems += check.get(played.case.command, lambda _: [])(played)
     return problems, expectations
-
-
-def is_open(expectations):
-    """Whether the oracle would accept both a plain PASS and a finding."""
-    values = {e for expected in expectations for e in expected.values()}
-    return EITHER in values and MUST not in values

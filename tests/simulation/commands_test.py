@@ -17,7 +17,8 @@ class Commands(unittest.TestCase):
         seeds = range(300)
         seen = self.play("run", seeds)
         self.assertLessEqual(FINDINGS, seen.keys(), "some seed must demand each finding")
-        self.assertLessEqual(seen["verdict open"], len(seeds) / 10)
+        for name in FINDINGS:
+            self.assertLessEqual(seen[f"either: {name}"], len(seeds) / 10, name)
 
     def test_table(self):
         self.play("table", range(10))

@@ -1,13 +1,14 @@
 """Decides from the record which findings a run must report, must not report, or may report."""
+import itertools
 import math
 from collections import defaultdict
 
-from record import total, without
+from record import total, union, without
 
 MUST, MUST_NOT, EITHER = "must report", "must not report", "either"
 # Anybody would notice a defect that keeps clients from a free key for the first time, and nobody
 # could be sure of one that lasts for less than the second.
-OBVIOUS, INVISIBLE = 1.6, 0.9
+OBVIOUS, INVISIBLE = 1.4, 0.85
 # After a fault, clients may need this long to connect again.
 RECONNECTING = 3.6
 
@@ -36,48 +37,80 @@ def dry_spells(record, scope):
             yield victim, start, spell
 
 
+def free_times(record, scope, start, request):
+    """When the request waited although nothing stood in its way."""
+    taken = [(h.start - 0.03, h.end + 0.03) for h in record.holds[request.key]]
+    if scope == "client":  # it may also have lost a race, or slept until the next one
+        taken += [(o.start - record.pause - 0.05, o.end) for o in record.requests
+                  if o.key == request.key and o is not request]
+        taken += [(request.end - record.pause - 0.05, request.end)] if record.pause else []
+    return list(without([(max(start, request.start), request.end)], taken))
+
+
+def is_obvious(record, scope, start, spell):
+    wronged = [r for r in spell if r.was_wronged]
+    span = [(max(start, min(r.start for r in spell)), max(r.end for r in spell[-1:] + wronged))]
+    if not wronged or total(span) < OBVIOUS:
+        return False
+    excused = [*record.stalls, *aftermaths(record, 0)]
+    keys, expiry = {r.key for r in spell}, max(record.lease, 10)
+    if wronged[-1].end > record.window - (0 if spell[-1].granted else 0.5):
+        excused.append((record.window, math.inf))
+    else:  # the key may have had to expire
+        excused += [a for a, f in zip(aftermaths(record, expiry), record.harmful, strict=True)
+                    if start < f.end + RECONNECTING]
+        excused += [(c.sent, c.returned + expiry) for c in record.calls
+                    if c.key in keys and c.ending in ("doubt", "died") and c.returned > start - 0.1
+                    and (scope != "all" or record.harmful)]
+    free, refusals = [], []
+    for r in wronged[:300]:
+        own = free_times(record, scope, start, r)
+        free += own
+        if own == [(r.start, r.end)] and r.ending in ("busy", "deadline") and not any(
+                a < r.end and r.start < b for a, b in excused + refusals[-1:]):
+            refusals.append(own[0])
+    if len(refusals) >= 6 and total(without([(refusals[0][0], refusals[-1][1])], excused)) > OBVIOUS:
+        return True
+    return total(union(free)) - total(span) + total(without(span, excused)) > OBVIOUS
+
+
 def obvious_victims(record):
-    """The keys or clients, or None for everyone, that the defect plainly kept waiting."""
-    kind, scope = record.defect.get("kind"), record.defect.get("scope")
-    if kind not in ("refuse", "hang", "leak", "stuck"):
-        return set()
-    scope = "key" if kind in ("leak", "stuck") else scope
+    """The keys or clients, or None for everyone, that the lock plainly kept waiting."""
+    scopes = ("key", "client", "all") if record.defect.get("kind") != "two_holders" else ()
+    return {(scope, victim) for scope in scopes for victim, start, spell in dry_spells(record, scope)
+            if is_obvious(record, scope, start, spell)}
+
+
+def timeouts_on_free_keys(record):
+    """The length of each timeout of a wronged request whose key nobody held meanwhile."""
     excused = [*record.stalls, *aftermaths(record, max(record.lease, 10))]
-    found = set()
-    for victim, start, spell in dry_spells(record, scope):
-        wronged = [r for r in spell if r.was_wronged]
-        if not wronged or (scope != "all" and any(r.ending == "doubt" for r in spell)):
-            continue
-        free, refusals = [], []
-        for r in wronged:
-            taken = [(h.start - 0.03, h.end + 0.03) for h in record.holds[r.key]]
-            if scope == "client":  # it may also have lost a race, or slept until the next one
-                taken += [(o.start - record.pause - 0.05, o.end) for o in record.requests
-                          if o.key == r.key and o is not r]
-                taken.append((r.end - record.pause - 0.05, r.end) if record.pause else (0, 0))
-            own = list(without([(max(start, r.start), r.end)], taken))
-            free += own
-            if own == [(r.start, r.end)] and not r.granted and not any(
-                    a < r.end and r.start < b for a, b in excused + refusals[-1:]):
-                refusals.append(own[0])
-        span = [(max(start, spell[0].start), wronged[-1].end)]
-        lost = total(span) - total(without(span, excused))
-        if total(without(free, [])) - lost > OBVIOUS or (len(refusals) >= 6 and total(
-                without([(refusals[0][0], refusals[-1][1])], excused)) > OBVIOUS):
-            found.add(victim)
-    return found
+    timeouts = [r for r in record.requests if r.was_wronged and r.end - r.start > 0.1
+                and r.ending in ("busy", "deadline")]
+    return [r.end - r.start for r in timeouts if not any(a < r.end and r.start < b for a, b in excused)
+            and free_times(record, "key", r.start, r) == [(r.start, r.end)]]
 
 
 def may_look_unserved(record):
-    """Whether the lock wronged anybody for long, or one client lost time and again."""
+    """Whether the lock wronged anybody for long enough to be noticed."""
+    if record.defect.get("kind") in ("two_holders", "lose"):
+        return False
     for scope in ("key", "client", "all"):
         for _, start, spell in dry_spells(record, scope):
-            if spell[-1].end - max(start, min(r.start for r in spell)) > INVISIBLE and (
-                    sum(r.end - r.start for r in spell) > 0.4 or len(spell) > 2) and any(
+            waits = union((max(start, r.start), r.end) for r in spell)
+            refusals = sum(r.ending in ("busy", "deadline") for r in spell)
+            least = 0.1 if record.struck("leak") else INVISIBLE
+            if waits[-1][1] - waits[0][0] > least and (total(waits) > least or refusals > 2) and any(
                     r.was_wronged for r in spell):
                 return True
+    timeouts = [r for r in record.requests if r.was_wronged and r.ending in ("busy", "deadline")
+                and all(h.end < r.start or h.start > r.end for h in record.holds[r.key])]
     return (any(c.was_wronged for c in record.probe_calls) or record.struck("hang")
-            or record.struck("leak"))
+            or len(timeouts) > 2 and sum(r.end - r.start for r in timeouts) > INVISIBLE / 3)
+
+
+def longest_gap(record):
+    times = sorted([0, record.window, *(r.end for r in record.requests if r.granted)])
+    return max(b - a for a, b in itertools.pairwise(times))
 
 
 def expected_findings(record):
@@ -86,14 +119,21 @@ def expected_findings(record):
                 if not any(a < c.returned and c.sent < b for a, b in aftermaths(record, tail))]
 
     failed = [c for c in record.calls if c.ending in ("doubt", "unavailable")]
-    own_errors = [c for c in failed if c.was_wronged]
+    own_errors = [c for c in failed if c.was_wronged
+                  and record.defect.get("kind") in ("error", "hang", "no_reconnect")]
     # Errors that begin with a fault and end may be a slow recovery.
     is_recovery = record.defect.get("end", 0) < record.window and not unexcused(own_errors[:1], 6)
     plain_errors = [] if is_recovery else unexcused(own_errors, 0)
     lost = [c for c in record.calls if c.ending == "not owner" and c.sent > 0]
     overlaps = record.overlaps()
-    refused_stuck = any(r.was_wronged and not r.granted and r.end - r.start > 0.2
-                        for r in record.requests) and record.struck("stuck")
+    long_timeouts = [] if failed else [
+        t for t in timeouts_on_free_keys(record) if t > 0.15 + record.pause + 12 * record.rtt]
+    blocks_for_good = record.defect.get("kind") == "stuck" or (
+        record.defect.get("kind") == "refuse" and record.defect["rate"] == 1
+        and record.defect["end"] > 1000 and record.defect["scope"] != "client")
+    refused_stuck = blocks_for_good and any(
+        r.was_wronged and r.ending in ("busy", "deadline")
+        and all(h.end + 0.2 < r.end for h in record.holds[r.key]) for r in record.requests)
     many = len([c for c in plain_errors if c.operation == "acquire"]) > max(
         record.clients, 0.08 * record.attempts_due)
     return {
@@ -101,12 +141,15 @@ def expected_findings(record):
         "violation": expectation(overlaps and "operations" not in record.job, overlaps),
         "stuck": expectation(refused_stuck, any(c.was_wronged for c in record.probe_calls)
                              and record.defect.get("kind") in ("stuck", "refuse")),
-        "unserved": expectation(obvious_victims(record), may_look_unserved(record)),
+        "unserved": expectation(obvious_victims(record) or len(long_timeouts) > 6,
+                                may_look_unserved(record)),
         "errors": expectation(len(plain_errors) > (record.clients if record.harmful else 0),
                               own_errors or unexcused(failed, 0)),
-        "many errors": expectation(many, len(failed) > 0 and (own_errors or not record.harmful)),
+        "many errors": expectation(many, own_errors and (
+            len(failed) > 0.04 * len(record.attempts) or longest_gap(record) > record.window / 2.5
+            or sum(c.returned - c.sent for c in failed) > record.clients * record.window / 2.5)),
         "lost locks": expectation(
-            [c for c in unexcused(lost, 10) if c.was_wronged],
+            [c for c in unexcused(lost, 3) if c.was_wronged or "operations" not in record.job],
             lost and (record.defect or record.stalls or "operations" in record.job)),
     }
 
@@ -132,6 +175,7 @@ def is_true_without_a_defect(record, run):
     if not named:
         return run["counts"]["granted"] == 0 or any(f["keys_never"] for f in run["faults"]) and (
             bool(record.harmful))
+    named = [f for f in named if not (record.harmful and f["until_s"] > record.window - 1)]
     return all(f["client"] is not None and f["key"] is None and sum(
         r.client == f["client"] and not r.granted and f["from_s"] <= r.end <= f["until_s"] + 1e-6
         for r in record.requests) >= 3 for f in named)
@@ -151,9 +195,11 @@ def check_names(record, run):
     for f in named + run["verdict"]["progress"]["keys"]:
         if "leaks keys" in f["text"] and not (record.struck("leak") and f["key"] in leaked):
             yield f"false leak: {f['text']}"
-    victims = obvious_victims(record)
     scope = record.defect["scope"] if record.defect.get("kind") == "refuse" else "key"
-    if victims and named and scope != "all" and record.defect["kind"] != "hang":
+    victims = {victim for of, victim in obvious_victims(record) if of == scope != "all"}
+    if scope == record.defect.get("scope") and record.struck("refuse"):
+        victims &= {record.defect["victim"]}
+    if victims and named and record.defect.get("kind") in ("refuse", "leak", "stuck"):
         names = {f.get(scope) for f in named + run["verdict"]["progress"]["keys"]}
         if not victims & names:
             yield f"wrong name: {scope} {victims} was not served, but {named[0]['text']}"

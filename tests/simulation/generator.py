@@ -144,6 +144,10 @@ def run_case(draw, seed):
         limits = [(), ("recovery", 1)]
         if lock["defect"] and job["faults"][0]["do"] == "cut":
             lock["defect"].update(kind="no_reconnect", scope="all", rate=1, start=0, end=NEVER)
+            job["faults"][0]["at"] = ms(draw.uniform(0.3, 4))
+        elif lock["defect"] and draw.random() < 0.7:  # a defect that has nothing to do with the fault
+            is_early = int(job["faults"][0]["at"][:-2]) < 1000
+            lock["defect"].update({"start": 7, "end": 11} if is_early else {"start": 1, "end": 5})
     arguments = ["run", "job.yaml", *TARGET, "--lock", LOCK]
     limit = draw.choice(limits)
     if limit:

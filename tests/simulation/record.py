@@ -74,6 +74,7 @@ class Record:
 
         self.job, self.stalls = case.job, [tuple(stall) for stall in case.stalls]
         self.defect = case.locks[self.lock]["defect"] or {}
+        self.rtt = case.locks[self.lock]["rtt"]
         self.harmful = [f for f in self.faults if f.action != "delay"
                         and not (f.action == "stall" and f.participant is None)]
         retry = case.job.get("retry", "20ms") if case.locks[self.lock]["order"] == "poll" else ""

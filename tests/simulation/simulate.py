@@ -71,8 +71,8 @@ def play(program, command, keep, seed):
         if command == "run" and seen and (relative := generator.relative_of(case)):
             again, _ = command_oracle.judge(Played(program, relative, folder / "relative"))
             problems += [f"{p} (with a harmless fault or other traffic)" for p in again]
-    seen["verdict open"] = int(command_oracle.is_open(expectations))
-    seen["a finding open"] = int(any(EITHER in e.values() for e in expectations))
+    undecided = {f"either: {name}" for e in expectations for name in e if e[name] == EITHER}
+    seen.update([*undecided, "some either"] if undecided else [])
     return problems, seen
 
 
