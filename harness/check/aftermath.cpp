@@ -66,7 +66,12 @@ void find_next(const disruption& b, const std::vector<grant_stamp>& grants, cons
   }
   for (const std::uint32_t key : b.held_keys) {
     const std::vector<grant_stamp>& of_key = keys.at(key);
-    const auto next = first_after(of_key, b.at_ns);
+    auto next = first_after(of_key, b.at_ns);
+    // A reader blocks only writers, so the grants to other readers show nothing.
+    const bool has_writers = !std::ranges::all_of(grants, &grant_stamp::shared);
+    if (has_writers && next != of_key.begin() && std::prev(next)->shared) {
+      next = std::ranges::find(next, of_key.end(), false, &grant_stamp::shared);
+    }
     add(next == of_key.end() ? grant_stamp{no_grant, 0, key} : *next);
   }
 }
@@ -159,8 +164,9 @@ void grant_log::granted(const event& e) {
   key_demand& k = keys_[e.key];
   --k.waiters;
   last_of_seat_[seat_of(e, steps_)] = grants_.size();
-  grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns});
-  k.denied_ns = 0;
+  grants_.push_back(
+      {e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns, e.shared});
+  if (!e.shared) k.denied_ns = 0;
   k.wanted_ns = k.waiters > 0 ? e.at_ns : never;
 }
 

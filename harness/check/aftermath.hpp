@@ -24,6 +24,7 @@ struct grant_stamp {
   std::int64_t released_ns = std::numeric_limits<std::int64_t>::max();  // the release was sent
   std::int64_t asked_ns = 0;   // since when some client had been waiting without a break
   std::int64_t denied_ns = 0;  // before that, when a request last showed that the key was blocked
+  bool shared = false;
 };
 
 // A key that was asked for after its last grant, and not granted again.

@@ -7,6 +7,14 @@
 #include "harness/outcome.hpp"
 
 namespace lockmark::check {
+namespace {
+
+// A lottery lets a client miss this many turns once in 500 million times.
+constexpr std::int64_t most_missed_turns = 20;
+constexpr std::int64_t assumed_hidden_pause_ns = 250'000'000;
+constexpr std::int64_t starving_ns_per_denial = 1'000'000'000;
+
+}  // namespace
 
 unserved_log::unserved_log(const shared_keys& keys, const shape& s)
     : shape_(s),
@@ -27,8 +35,10 @@ void unserved_log::see(const event& e) {
       return move(seat, s.pool_waits > 0 ? step::pooled : step::asking, e.at_ns);
     case event_kind::refused:
       s.was_refused = static_cast<refusal>(e.token) != refusal::unavailable;
-      if (static_cast<refusal>(e.token) != refusal::busy || !is_free(*s.key)) return;
-      s.key->was_tried = s.found_it_free = true;
+      if (static_cast<refusal>(e.token) != refusal::busy) return;
+      polls_ = true;
+      if (!is_free(*s.key)) return;
+      s.key->was_tried = true;
       return update_watches(*s.key, e.at_ns);
     case event_kind::ended: failed(s, e); return move(seat, step::idle, e.at_ns);
     case event_kind::granted: granted(s, e); return move(seat, step::holding, e.at_ns);
@@ -52,7 +62,9 @@ void unserved_log::began(std::uint32_t seat, const event& e) {
   // A client that starts its next attempt at once does not report the end of its release.
   seats_[seat].now == step::releasing ? release_ended(seat, e) : drop(e);
   key_state& k = keys_[e.key];
-  seats_[seat] = {.key = &k, .since_ns = e.at_ns, .found_it_free = is_free(k)};
+  seats_[seat] = {.key = &k, .since_ns = e.at_ns, .turns = k.turns, .found_it_free = is_free(k)};
+  if (k.users == 0) k.instances = 0;
+  k.instances |= std::uint64_t{1} << (e.client / shape_.clients_per_instance % 64);
   k.was_tried = k.was_tried || is_free(k);
   for (watch* w : {&k.unserved, &all_}) w->open.requests += w->open.requests > 0 ? 1 : 0;
   unserved_interval& own = clients_[e.client].open;
@@ -86,6 +98,7 @@ void unserved_log::failed(const seat_state& s, const event& e) {
   };
   watch& own = clients_[e.client];
   if (was_refused && k.unserved.open.granted_ns > own.open.until_ns) ++own.open.losses;
+  own.missed_turns += k.turns - s.turns;
   if (watches_clients_) count_in(own);
   if (k.unserved.is_running) count_in(k.unserved);
   if (k.is_wanted) count_in(all_);
@@ -104,18 +117,21 @@ void unserved_log::granted(const seat_state& s, const event& e) {
       set_running(w, false, e.at_ns, 0);
       w.open.served_ns = e.at_ns;
       w.open.winner_waited = has_waited;
-      if (!is_client || watches_clients_) keep(w.open, scope);
+      if (!is_client || watches_clients_) keep(w, scope);
     }
     w = {.open = {.granted_ns = e.at_ns}};
   };
+  clients_[e.client].missed_turns += k.turns - s.turns;
+  k.turns += 1.0 / k.users;
   losses_ += clients_[e.client].open.losses;
   losing_streaks_ += clients_[e.client].open.losses > 0 ? 1 : 0;
   close(k.unserved, unserved_scope::key);
   close(all_, unserved_scope::all);
   close(clients_[e.client], unserved_scope::client);
   k.was_tried = false;
-  // This request would have queued behind anything that the calls in doubt left on the server.
-  if (s.since_ns > k.doubt_until_ns) k.doubt_from_ns = k.doubt_until_ns = 0;
+  // A sole holder would have queued behind anything that the calls in doubt left on the server.
+  const bool is_sole = permits_ == 1 && !e.shared;
+  if (is_sole && s.since_ns > k.doubt_until_ns) k.doubt_from_ns = k.doubt_until_ns = 0;
 }
 
 // The grant `e`, but in the name of the key's other user if it has exactly one.
@@ -146,8 +162,11 @@ void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
   set_running(k.unserved, is_wanted && is_free(k), at_ns, k[step::asking]);
   set_running(all_, wanted_keys_ > 0, at_ns, asking_);
 
-  const bool has_lone_waiter = k.users == 1 && k[step::asking] == 1 &&
-                               (!shape_.hides_retries || seats_[k.seats].found_it_free);
+  const auto is_awake = [&](const seat_state& s) {
+    return !shape_.hides_retries || s.was_refused ||
+           (s.found_it_free && k.unserved.open.granted_ns < s.since_ns);
+  };
+  const bool has_lone_waiter = k.users == 1 && k[step::asking] == 1 && is_awake(seats_[k.seats]);
   const std::uint32_t before = std::exchange(k.lone_seat, has_lone_waiter ? k.seats : no_seat);
   if (before == k.lone_seat) return;
   if (has_lone_waiter) return set_running(clients_[k.seats / shape_.steps], true, at_ns, 1);
@@ -179,6 +198,9 @@ void unserved_log::extend(watch& w, key_state& k, const event& e) const {
   unserved_interval& i = w.open;
   i.has_many_clients =
       i.has_many_clients || k[step::asking] > 2 || (i.length_ns() > 0 && i.client != e.client);
+  // An instance can explain the failures on several keys only if it used them all.
+  const bool is_same_key = i.length_ns() == 0 || i.key == e.key;
+  i.instances = is_same_key ? i.instances | k.instances : i.instances & k.instances;
   i.key = e.key;
   i.client = e.client;
   i.until_ns = e.at_ns;
@@ -190,7 +212,16 @@ void unserved_log::extend(watch& w, key_state& k, const event& e) const {
       std::max({i.doubt_until_ns, k.doubt_until_ns, has_history ? 0 : forgotten_doubt_ns_});
 }
 
-void unserved_log::keep(unserved_interval ended, unserved_scope scope) {
+void unserved_log::keep(const watch& w, unserved_scope scope) {
+  unserved_interval ended = w.open;
+  if (w.missed_turns >= most_missed_turns) {
+    // A client also misses turns while it sleeps, and a timeout shows that it woke up.
+    const bool may_sleep_inside = shape_.hides_retries && ended.losses < 2;
+    const std::int64_t pause_ns = std::max(polls_ ? shape_.retry_pause_ns : 0,
+                                           may_sleep_inside ? assumed_hidden_pause_ns : 0);
+    const std::int64_t starving_ns = ended.length_ns() - (most_missed_turns * pause_ns);
+    ended.denials = std::max(ended.denials, starving_ns / starving_ns_per_denial);
+  }
   const bool has_evidence = ended.waited_ns > prompt_ns || ended.denials + ended.losses > 1;
   if (ended.length_ns() <= prompt_ns || !has_evidence) return;
   ended.scope = scope;
@@ -207,7 +238,7 @@ void unserved_log::forget(std::uint32_t key) {
   const key_state& k = keys_[key];
   invariant(k.users == 0 && !k.is_wanted, "a key in use is never forgotten");
   forgotten_doubt_ns_ = std::max(forgotten_doubt_ns_, k.doubt_until_ns);
-  keep(k.unserved.open, unserved_scope::key);
+  keep(k.unserved, unserved_scope::key);
   keys_.erase(key);
 }
 
@@ -223,10 +254,10 @@ bool unserved_log::is_beyond_chance(const unserved_interval& of_client) const {
 }
 
 std::vector<unserved_interval> unserved_log::finish() {
-  keys_.for_each([this](auto, const key_state& k) { keep(k.unserved.open, unserved_scope::key); });
-  keep(all_.open, unserved_scope::all);
+  keys_.for_each([this](auto, const key_state& k) { keep(k.unserved, unserved_scope::key); });
+  keep(all_, unserved_scope::all);
   for (const watch& w : clients_) {
-    if (watches_clients_) keep(w.open, unserved_scope::client);
+    if (watches_clients_) keep(w, unserved_scope::client);
   }
   std::vector<unserved_interval> all;
   for (const auto& heap : kept_) all.insert(all.end(), heap.begin(), heap.end());

@@ -8,7 +8,8 @@
 //   client  runs while it waits for a key that no other client uses or wants
 //
 // An unfair lock therefore runs no stopwatch. A client that loses every race is found by counting
-// its failures instead. This class only records: result/unserved_findings.hpp judges.
+// its failures and the turns that it missed. This class only records: result/unserved_findings.hpp
+// judges.
 #pragma once
 
 #include <array>
@@ -29,6 +30,7 @@ class unserved_log {
     std::int64_t retry_pause_ns = 0;
     // A waiter that has met a holder may sleep inside its call for any length of time.
     bool hides_retries = false;
+    std::uint32_t clients_per_instance = 1;
   };
   unserved_log(const shared_keys& keys, const shape& s);
 
@@ -52,6 +54,7 @@ class unserved_log {
     unserved_interval open;
     std::int64_t started_ns = 0;
     std::int64_t denied_ns = 0;
+    double missed_turns = 0;  // of a client
     bool is_running = false;
   };
   struct key_state {
@@ -59,6 +62,8 @@ class unserved_log {
     std::int64_t doubt_from_ns = 0;
     std::int64_t doubt_until_ns = 0;
     std::int64_t stray_ns = 0;
+    std::uint64_t instances = 0;  // since it last had no user
+    double turns = 0;  // the grants so far that a fair lock would have given to each waiter
     std::array<std::uint32_t, 5> in_step{};
     std::uint32_t users = 0;
     std::uint32_t seats = 0;  // the XOR of its users, which is the seat itself if there is one
@@ -71,6 +76,7 @@ class unserved_log {
   struct seat_state {
     key_state* key = nullptr;
     std::int64_t since_ns = 0;  // the start of its request or its release
+    double turns = 0;           // of its key, when it began
     std::uint32_t pool_waits = 0;
     step now = step::idle;
     bool found_it_free = false;
@@ -88,7 +94,7 @@ class unserved_log {
   static void set_running(watch& w, bool runs, std::int64_t at_ns, std::int64_t requests);
   static void note_doubt(key_state& k, std::int64_t from_ns, std::int64_t until_ns);
   void extend(watch& w, key_state& k, const event& e) const;
-  void keep(unserved_interval ended, unserved_scope scope);
+  void keep(const watch& w, unserved_scope scope);
   bool is_beyond_chance(const unserved_interval& of_client) const;
 
   const shape shape_;
@@ -104,6 +110,7 @@ class unserved_log {
   std::int64_t forgotten_doubt_ns_ = 0;
   std::int64_t losing_streaks_ = 0;  // that ended with a grant
   std::int64_t losses_ = 0;          // in those streaks
+  bool polls_ = false;
   bool watches_clients_ = true;
 };
 

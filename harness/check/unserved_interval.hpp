@@ -30,6 +30,8 @@ struct unserved_interval {
   std::int64_t doubt_until_ns = 0;
   // The last acquire in doubt, however long ago. It may still reach the server.
   std::int64_t stray_ns = 0;
+  // One bit for each instance, modulo 64, that may have been using its keys.
+  std::uint64_t instances = 0;
 
   std::int64_t waited_ns = 0;   // the part in which a request waited for a free key
   std::int64_t latency_ns = 0;  // of the latest release, on any key

@@ -75,6 +75,30 @@ bool is_broken_without_noise(const threshold& limit, const report::figure& f, do
   return best && limits_the_bad_side(limit, f) && limit.is_broken_by(*best);
 }
 
+// A closed loop stays valid if its host stalls, but the stalls alone must not fail the lock.
+bool is_broken_by_stalls(const threshold& limit, const report::figure& f, double value,
+                         const report::json& content) {
+  double sum_s = 0;
+  double stalls = 0;
+  for (const report::json& mark : report::look(content, {"marks"})) {
+    if (mark.at("kind") != "stood_still") continue;
+    sum_s += mark.at("for_s").get<double>();
+    ++stalls;
+  }
+  if (sum_s == 0 || !limits_the_bad_side(limit, f)) return false;
+  if (f.name == "tps") {
+    return !limit.is_broken_by(value / (1 - (sum_s / number_in_run(content, {"run", "window_s"}))));
+  }
+  // A stall delays one attempt of each client, which may be too few to reach a percentile.
+  const double delayed = stalls * number_in_run(content, {"run", "instances"}) *
+                         number_in_run(content, {"run", "clients_per_instance"});
+  const bool is_reached =
+      f.name == "max" || (f.q > 0 && delayed >= (1 - f.q) * number_in_run(content, {"samples"}));
+  const bool is_usual =
+      limit.is_broken_by(number_in_run(content, {"quantiles", "response", "of_grants", "p50_ns"}));
+  return is_reached && !is_usual && !limit.is_broken_by(value - (1e9 * sum_s));
+}
+
 // The IPC overhead that was subtracted may include queueing in an external client.
 bool is_met_despite_noise(const threshold& limit, const report::figure& f, double value,
                           const report::json& content) {
@@ -183,7 +207,7 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   if (broken && is_broken_without_noise(limit, f, measured, run.content)) {
     return result(state::refuted, *broken);
   }
-  if (broken && trusts_timings) {
+  if (broken && trusts_timings && !is_broken_by_stalls(limit, f, measured, run.content)) {
     const char* const note = summary.is_bound(f) ? " (the load generator limited this metric)" : "";
     return result(state::refuted, *broken + note);
   }

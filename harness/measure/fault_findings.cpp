@@ -18,15 +18,19 @@ bool was_hit(const faults::infliction& i, std::uint32_t client, const config::jo
   return client / job.clients % job.participants == *i.participant;
 }
 
+// The most that the fault adds to a call if it does nothing else, and otherwise zero.
+duration delay_of(const faults::fault_plan& plan, const config::job& job) {
+  using enum faults::client_effect;
+  const faults::client_effect effect = plan.what->on_client();
+  if (effect == none && plan.what->of_links()) return std::max(duration{1}, 2 * plan.by);
+  const bool is_brief = plan.lasts < std::min(job.command_timeout, job.lease);
+  return is_brief && (effect == paused || effect == stalled) ? plan.lasts : duration{};
+}
+
 // Redlock, which has the shortest timeout of all locks, gives each server 50 ms for a round trip.
 bool is_harmless(const faults::fault_plan& plan, const config::job& job) {
-  const duration limit =
-      std::min<duration>({std::chrono::milliseconds{20}, job.command_timeout / 10, job.lease / 10});
-  const faults::client_effect effect = plan.what->on_client();
-  if (effect == faults::client_effect::none) return plan.what->of_links() && plan.by <= limit;
-  const bool only_delays =
-      effect == faults::client_effect::paused || effect == faults::client_effect::stalled;
-  return only_delays && plan.lasts <= 2 * limit;
+  const duration delay = delay_of(plan, job);
+  return delay <= std::chrono::milliseconds{40} && is_mild(delay, job);
 }
 
 // A hold granted to the victim after the disruption is a hold like any other.
@@ -84,7 +88,9 @@ std::vector<check::grant_stamp> holds_at(std::int64_t at_ns, const findings& fou
   std::vector<check::grant_stamp> open;
   for (const check::grant_stamp& g : found.grant_stamps) {
     if (g.at_ns > at_ns) break;
-    std::erase_if(open, [&](const check::grant_stamp& earlier) { return earlier.key == g.key; });
+    std::erase_if(open, [&](const check::grant_stamp& earlier) {
+      return earlier.key == g.key && !(earlier.shared && g.shared);
+    });
     if (g.released_ns > at_ns) open.push_back(g);
   }
   return open;
@@ -191,7 +197,8 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.recovery_ns = after[n].recovery_ns;
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
-    f.participant = i.participant;
+    if (hits_participants(plans.at(i.plan))) f.participant = i.participant;
+    f.delay_ns = delay_of(plans.at(i.plan), job).count();
     f.is_harmless = is_harmless(plans.at(i.plan), job);
     if (!job.is_standby()) {
       f.blocked_ns = after[n].blocked_ns;

@@ -29,9 +29,15 @@ struct fault_finding {
 
   std::int64_t blocked_ns = 0;  // these two as in check::aftermath
   std::vector<std::uint32_t> unasked_keys{};
-  std::optional<std::uint32_t> participant{};
+  std::optional<std::uint32_t> participant{};  // if the fault hit nothing else
+  std::int64_t delay_ns = 0;                   // if all it did was to delay a call by this much
   bool is_harmless = false;
 };
+
+// Such a delay leaves no call in doubt and takes no lock from its holder.
+inline bool is_mild(duration delay, const config::job& job) {
+  return delay > duration{} && 5 * delay <= std::min(job.command_timeout, job.lease);
+}
 
 // False if the job's faults only delay calls by much less than any timeout. They excuse nothing.
 bool has_harmful_faults(const config::job& job);

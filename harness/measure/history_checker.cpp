@@ -35,7 +35,7 @@ history_checker::history_checker(const shape& s, const window& w)
       keys_(index_for(s)),
       unserved_(std::make_unique<check::unserved_log>(
           keys_, check::unserved_log::shape{s.clients, s.steps, s.holders, s.retry_pause_ns,
-                                            s.hides_retries})),
+                                            s.hides_retries, s.clients_per_instance})),
       exclusion_(keys_, s.clocks, s.holders),
       exposure_(keys_, s.clients, s.competitors, s.holders),
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),

@@ -26,7 +26,7 @@ bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
 double failing_time_share(const result& r) {
   const auto client_ns =
       static_cast<double>(r.window_ns) * static_cast<double>(r.job.clients_in_all());
-  return client_ns > 0 ? static_cast<double>(unexcused_trouble(r).failed_ns) / client_ns : 0;
+  return client_ns > 0 ? static_cast<double>(unexcused_trouble(r).errors.failed_ns) / client_ns : 0;
 }
 
 // One failed release can lock out all other clients, whose attempts then time out without an error.
@@ -68,17 +68,17 @@ error_verdict judge_errors(const result& r) {
   v.operations = n.attempts() + releases + renewals;
   if (errors.texts.empty()) return v;
   const trouble own = unexcused_trouble(r);
-  v.unexpected = own.errors > 0;
+  v.unexpected = !own.errors.texts.empty();
   v.many = v.unexpected &&
            (exceeds_failed_share(failed_attempts(own.counts),
                                  n.attempts() - failed_attempts(n) + failed_attempts(own.counts)) ||
             exceeds_failed_share(failed_releases(own.counts), releases) ||
-            exceeds_failed_share(own.failed_renewals, renewals) || lost_time(r).has_value());
-  const error_counts::entry& top = errors.texts.front();
+            exceeds_failed_share(own.errors.failed_renewals, renewals) || lost_time(r).has_value());
+  const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
   const std::string count = fmt::to_string(top.count);
   if (v.many && v.failed > 0) {
     const std::uint64_t failed =
-        failed_attempts(own.counts) + failed_releases(own.counts) + own.failed_renewals;
+        failed_attempts(own.counts) + failed_releases(own.counts) + own.errors.failed_renewals;
     v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
                         {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};
   } else {

@@ -27,33 +27,37 @@ bool concerns(const excuse& e, const trouble& t) {
   return !e.participant || *e.participant == t.worker || t.counts[counter::doubt_deadline] > 0;
 }
 
-// A fault excuses the errors while it lasts. It also excuses a whole episode that begins with it,
-// however slowly the client recovers, but not one from which the client never does.
+// A fault excuses the errors while it lasts, and an episode that ends soon afterwards. A slower
+// recovery is reported, but only a client that never recovers makes the run INVALID.
 void add_unexcused(const result& r, const std::vector<excuse>& excuses,
                    std::span<const trouble> episode, trouble& sum) {
   const trouble& first = episode.front();
   const bool never_ends =
       episode.back().until_ns + episode_gap_ns > r.window_start_ns + r.window_ns;
   for (const trouble& t : episode) {
-    const auto covers = [&](const excuse& e) {
-      if (!concerns(e, t) || t.until_ns < e.from_ns) return false;
-      if (earliest_call_ns(r, t) <= e.until_ns) return true;
+    bool is_excused = false;
+    bool is_recovering = false;
+    for (const excuse& e : excuses) {
+      const auto in_doubt = t.counts[counter::doubt_lost] + t.counts[counter::doubt_deadline] +
+                            t.counts[counter::release_doubt];
+      if (is_mild(duration{e.delay_ns}, r.job) && in_doubt > 0) continue;
+      if (!concerns(e, t) || t.until_ns < e.from_ns) continue;
       const std::int64_t due_ns = e.until_ns + reconnect_ns;
-      if (earliest_call_ns(r, episode.back()) <= due_ns) return true;
-      return !never_ends && first.until_ns >= e.from_ns && earliest_call_ns(r, first) <= due_ns;
-    };
-    if (std::ranges::any_of(excuses, covers)) continue;
-    sum.from_ns = sum.errors == 0 ? t.until_ns : std::min(sum.from_ns, t.until_ns);
-    sum.counts += t.counts;
-    sum.errors += t.errors;
-    sum.failed_renewals += t.failed_renewals;
-    sum.failed_ns += t.failed_ns;
+      is_excused |=
+          earliest_call_ns(r, t) <= e.until_ns || earliest_call_ns(r, episode.back()) <= due_ns;
+      is_recovering |=
+          !never_ends && first.until_ns >= e.from_ns && earliest_call_ns(r, first) <= due_ns;
+    }
+    if (is_excused) continue;
+    sum.from_ns = sum.errors.texts.empty() ? t.until_ns : std::min(sum.from_ns, t.until_ns);
+    sum.errors.merge(is_recovering ? error_counts{t.errors.texts, t.errors.unlisted} : t.errors);
+    if (!is_recovering) sum.counts += t.counts;
   }
 }
 
 trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
   std::vector<trouble> all = r.troubles;
-  std::erase_if(all, [](const trouble& t) { return t.errors == 0; });
+  std::erase_if(all, [](const trouble& t) { return t.errors.texts.empty(); });
   std::ranges::sort(all, {}, [](const trouble& t) { return std::tuple(t.worker, t.from_ns); });
   trouble sum;
   for (auto first = all.begin(); first != all.end();) {
@@ -64,9 +68,10 @@ trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
     add_unexcused(r, excuses, {std::exchange(first, last), last}, sum);
   }
   // A connection that was idle during a fault fails at its next use, whenever that is.
-  const bool follows_fault = std::ranges::any_of(
-      excuses, [&](const excuse& e) { return e.blocks_keys && e.from_ns <= sum.from_ns; });
-  return follows_fault && sum.errors <= r.job.clients_in_all() ? trouble{} : sum;
+  const bool follows_fault = std::ranges::any_of(excuses, [&](const excuse& e) {
+    return e.blocks_keys && e.delay_ns == 0 && e.from_ns <= sum.from_ns;
+  });
+  return follows_fault && sum.errors.total() <= r.job.clients_in_all() ? trouble{} : sum;
 }
 
 }  // namespace
@@ -82,7 +87,8 @@ std::vector<excuse> fault_excuses(const result& r) {
   for (const fault_finding& f : r.faults) {
     if (f.is_harmless) continue;
     const bool is_death = f.participant && f.for_s == 0;
-    all.push_back({time_in(r, f.at_s), time_in(r, f.at_s + f.for_s), f.participant, !is_death});
+    all.push_back(
+        {time_in(r, f.at_s), time_in(r, f.at_s + f.for_s), f.participant, !is_death, f.delay_ns});
   }
   return all;
 }
@@ -102,7 +108,7 @@ std::int64_t covered_ns(std::vector<excuse> all, std::int64_t from_ns, std::int6
 
 trouble unexcused_trouble(const result& r) {
   const std::vector<excuse> excuses = fault_excuses(r);
-  if (excuses.empty()) return trouble_in(r.totals, 0);
+  if (excuses.empty()) return {.counts = r.totals.counts, .errors = r.totals.errors};
   trouble sum = unexcused_errors(r, excuses);
   // A holder learns only at its next call that a fault has taken its lock.
   const std::int64_t unaware_ns = r.totals[series::hold].max_ns() + reconnect_ns;
@@ -110,7 +116,8 @@ trouble unexcused_trouble(const result& r) {
     sum.counts[lost] = 0;
     for (const trouble& t : r.troubles) {
       const auto covers = [&](const excuse& e) {
-        return concerns(e, t) && t.until_ns >= e.from_ns && t.from_ns <= e.until_ns + unaware_ns;
+        return !is_mild(duration{e.delay_ns}, r.job) && concerns(e, t) && t.until_ns >= e.from_ns &&
+               t.from_ns <= e.until_ns + unaware_ns;
       };
       if (std::ranges::none_of(excuses, covers)) sum.counts[lost] += t.counts[lost];
     }
@@ -122,6 +129,7 @@ trouble unexcused_trouble(const result& r) {
 std::optional<double> undisturbed_success_rate(const result& r) {
   constexpr std::uint64_t fewest_attempts = 30;
   std::vector<excuse> excuses = fault_excuses(r);
+  std::erase_if(excuses, [&r](const excuse& e) { return is_mild(duration{e.delay_ns}, r.job); });
   if (excuses.empty()) return r.attempts() > 0 ? std::optional(r.success_rate()) : std::nullopt;
   for (excuse& e : excuses) {
     e.until_ns += r.progress.expiry_ns + r.job.longest_wait().count() + reconnect_ns;

@@ -13,7 +13,8 @@ struct excuse {
   std::int64_t from_ns = 0;
   std::int64_t until_ns = 0;
   std::optional<std::uint32_t> participant{};  // whose calls may fail; unset: everyone's
-  bool blocks_keys = true;  // false for a death, whose keys the history marks one by one
+  bool blocks_keys = true;    // false for a death, whose keys the history marks one by one
+  std::int64_t delay_ns = 0;  // as in fault_finding
 };
 
 // One for each fault that is not harmless.

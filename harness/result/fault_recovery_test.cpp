@@ -74,6 +74,12 @@ TEST_F(recoveries, are_of_the_key_that_was_held) {
   EXPECT_EQ(f.recovery_ns, 1600 * ms);
 }
 
+TEST_F(recoveries, from_a_dead_reader_end_with_a_grant_to_a_writer) {
+  found_.grant_stamps = {{1500 * ms, 0}, {1600 * ms, 1}, {2001 * ms, 1}, {6500 * ms, 1}};
+  for (std::size_t n = 0; n < 3; ++n) found_.grant_stamps[n].shared = true;
+  EXPECT_EQ(judge("{do: kill, who: holder, at: 2s}", 0s, true).recovery_ns, 4500 * ms);
+}
+
 // The victim's own key tells nothing. A lock without an index keeps the others waiting for theirs,
 // which does not agree with one that is said to have an index.
 TEST_F(recoveries, are_of_the_others_where_each_has_its_own_key) {

@@ -107,15 +107,8 @@ struct trouble {
   std::int64_t until_ns = 0;
   std::size_t worker = 0;
   tally counts;
-  std::uint64_t errors = 0;
-  std::uint64_t failed_renewals = 0;  // these two as in error_counts
-  std::uint64_t failed_ns = 0;
+  error_counts errors;
 };
-
-inline trouble trouble_in(const interval& i, std::size_t worker) {
-  const error_counts& e = i.errors;
-  return {i.start_ns, i.end_ns, worker, i.counts, e.total(), e.failed_renewals, e.failed_ns};
-}
 
 // A change of the cluster that the job's faults did not cause.
 struct cluster_event {

@@ -33,7 +33,10 @@ class interval_judge {
         faults_(fault_excuses(r)),
         end_ns_(r.window_start_ns + r.window_ns) {
     pauses_.push_back({0, r.window_start_ns});
-    for (const freeze& f : r.totals.freezes) pauses_.push_back({f.from_ns, f.until_ns()});
+    for (const freeze& f : r.totals.freezes) {
+      pauses_.push_back({f.from_ns, f.until_ns()});
+      if (r.job.participants > 0) pauses_.back().participant = static_cast<std::uint32_t>(f.worker);
+    }
   }
 
   // The time that nothing excuses, or 0 if that is no more than `least_ns` beyond ordinary delays.
@@ -123,20 +126,35 @@ class interval_judge {
            i.until_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i);
   }
 
+  bool concerns(const excuse& e, const unserved_interval& i) const {
+    const config::job& job = run_.job;
+    if (!e.participant || i.scope == unserved_scope::all || i.instances == 0) return true;
+    for (std::uint64_t n = *e.participant; n < job.instances; n += job.participants) {
+      if (((i.instances >> (n % 64)) & 1U) != 0) return true;
+    }
+    return false;
+  }
+
   void add_excuses(const unserved_interval& i, bool awaits_expiry, std::vector<excuse>& to) const {
-    to.insert(to.end(), pauses_.begin(), pauses_.end());
+    std::ranges::copy_if(pauses_, std::back_inserter(to), [&](auto& e) { return concerns(e, i); });
     const std::int64_t expiry_ns = rules_.abandoned_for().count();
     // An outage is reported even if a failed call explains it, unless a fault explains that call.
     bool excuses_doubt = i.scope != unserved_scope::all;
     for (excuse e : faults_) {
+      const bool fails_calls = !is_mild(duration{e.delay_ns}, run_.job);
       // Until its next grant, a key may be locked by a release that a server's fault undid, or by
       // an acquire that a fault held back.
-      const bool may_be_undone = !e.participant && i.granted_ns <= e.until_ns;
-      e.until_ns += reconnect_ns;
-      excuses_doubt |= i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
-      const bool may_be_late = i.stray_ns >= e.from_ns && i.granted_ns <= e.until_ns;
+      const bool may_be_undone = !e.participant && e.delay_ns == 0 && i.granted_ns <= e.until_ns;
+      e.until_ns += e.delay_ns > 0 ? e.delay_ns : reconnect_ns;
+      excuses_doubt |=
+          fails_calls && i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
+      const bool may_be_late = fails_calls && i.stray_ns >= e.from_ns && i.granted_ns <= e.until_ns;
       if (awaits_expiry && (may_be_undone || may_be_late)) e.until_ns += expiry_ns;
-      if (e.blocks_keys) to.push_back(e);
+      if (e.delay_ns > 0 && !may_be_late) {
+        const std::int64_t handoff_ns = releases_per_handoff * e.delay_ns;
+        e.until_ns = std::min(e.until_ns, std::max(e.from_ns, i.from_ns) + handoff_ns);
+      }
+      if (e.blocks_keys && (may_be_late || concerns(e, i))) to.push_back(e);
     }
     if (i.doubt_until_ns != 0 && excuses_doubt && awaits_expiry) {
       to.push_back({i.doubt_from_ns, i.doubt_until_ns + expiry_ns});
@@ -220,9 +238,24 @@ std::vector<unserved_interval> with_probes(const result& r) {
   return all;
 }
 
+// A dead client's place in a queue can block a key long after the next grant.
+void add_later_blockage(const result& r, fault_finding& f) {
+  if (!f.participant || f.for_s > 0 || r.job.is_standby() || r.job.has_private_keys()) return;
+  const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
+  for (const unserved_interval& i : r.found.intervals) {
+    const bool follows_death = std::abs(i.doubt_from_ns - at_ns) < check::prompt_ns &&
+                               i.from_ns < at_ns + r.progress.expiry_ns + least_unserved_ns;
+    if (i.scope != unserved_scope::key || !follows_death || i.waited_ns < least_unserved_ns)
+      continue;
+    f.blocked_ns = std::max(f.blocked_ns, i.until_ns - at_ns);
+    const bool is_probed = std::ranges::count(f.unasked_keys, i.key) > 0;
+    if (i.served_ns == 0 && !is_probed) f.keys_never = std::max<std::uint64_t>(f.keys_never, 1);
+    if (f.recovery_ns) f.recovery_ns = std::max(*f.recovery_ns, i.served_ns - at_ns);
+  }
+}
+
 // The load may never ask again for a key that a fault's victim held.
 void add_probed_recovery(const result& r, fault_finding& f) {
-  if (f.unasked_keys.empty()) return;
   const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
   for (const std::uint32_t key : f.unasked_keys) {
     const auto probed = std::ranges::find(r.progress.probes, key, &unserved_interval::key);
@@ -242,9 +275,12 @@ void add_probed_recovery(const result& r, fault_finding& f) {
 }  // namespace
 
 void judge_unserved(result& r, const progress_rules& rules) {
-  for (fault_finding& f : r.faults) add_probed_recovery(r, f);
   progress_verdict& verdict = r.progress;
   verdict.expiry_ns = rules.abandoned_for().count();
+  for (fault_finding& f : r.faults) {
+    add_later_blockage(r, f);
+    add_probed_recovery(r, f);
+  }
   const interval_judge judge(r, rules);
   std::vector<unserved_interval> all = with_probes(r);
   const bool has_leaks = judge.shows_leaks(all);

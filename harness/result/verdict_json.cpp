@@ -35,7 +35,8 @@ json unexcused_section(const result& r) {
   if (r.faults.empty()) return {};
   const trouble own = unexcused_trouble(r);
   const std::optional<double> success = undisturbed_success_rate(r);
-  return {{"errors", own.errors},
+  return {{"errors", own.errors.total()},
+          {"top_error", own.errors.texts.empty() ? json() : json(own.errors.texts.front().text)},
           {"release_not_owner", own.counts[counter::release_not_owner]},
           {"renewals_lost", own.counts[counter::renewals_lost]},
           {"success_rate", success ? json(*success) : json()}};

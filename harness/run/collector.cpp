@@ -40,9 +40,9 @@ void collector::collect() {
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     for (auto& full : workers_[i]->recorder().take()) {
       history().add(std::exchange(full->unchecked, {}));
-      const trouble t = trouble_in(*full, i);
+      const trouble t{full->start_ns, full->end_ns, i, full->counts, full->errors};
       const auto lost = t.counts[counter::release_not_owner] + t.counts[counter::renewals_lost];
-      if (keeps_troubles_ && t.errors + lost > 0) troubles_.push_back(t);
+      if (keeps_troubles_ && t.errors.total() + lost > 0) troubles_.push_back(t);
       waiting_[i].push_back(std::move(full));
     }
   }

@@ -282,10 +282,13 @@ class run_evidence {
   void read_errors() {
     if (!at("/verdict/errors").is_object()) return;
     if (at("/verdict/errors/unexpected") != true) return found_.prove(kind::no_errors, attempts_);
-    const auto& own = at("/verdict/unexcused/errors");
-    found_.refute(kind::no_errors, {own.is_null() ? "verdict_errors" : "verdict_unexcused_errors",
-                                    {(own.is_null() ? at("/verdict/errors/total") : own).dump(),
-                                     at("/verdict/errors/texts/0/text")}});
+    if (const auto& own = at("/verdict/unexcused"); !own.is_null()) {
+      return found_.refute(kind::no_errors, {"verdict_unexcused_errors",
+                                             {own.at("errors").dump(), own.at("top_error")}});
+    }
+    found_.refute(kind::no_errors,
+                  {"verdict_errors",
+                   {at("/verdict/errors/total").dump(), at("/verdict/errors/texts/0/text")}});
   }
 
   void read_reservations() {

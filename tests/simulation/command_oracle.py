@@ -19,6 +19,9 @@ def limit_is_met(record, metric, bound):
         fault = record.harmful[0]
         earliest, latest = (t - fault.start for t in recovery_bounds(record, fault))
         return None if record.defect or earliest <= bound <= latest else latest < bound
+    if metric == "p90":
+        slow = sum(not a.granted or a.end - a.start > bound * 1.01 for a in attempts)
+        return False if slow > 0.12 * max(record.attempts_due, len(attempts)) else None
     if metric == "max":
         if any(not a.granted or a.end - a.start > bound for a in attempts):
             return False
@@ -55,6 +58,15 @@ def check_grade(case, record, run, expected):
         a.end - a.start for a in record.attempts) < 0.1
     if is_calm and conclusion["exit_status"] and not run["verdict"]["incomplete"]:
         yield f"grade: {headline}, for a healthy system"
+
+
+def check_stalls(stalled, calm):
+    """A stall can outlast a lease. Apart from that, it must not make a correct lock fail."""
+    record, run = stalled.runs[0]
+    is_clear = calm.status == 0 and not record.was_wronged and not record.overlaps() and all(
+        a.granted and a.end - a.start < 0.05 for a in calm.runs[0][0].attempts)
+    if is_clear and (stalled.case.limit[0] != "tps" or calm.runs[0][1]["tps"] > 32):
+        yield f"stall: {run['conclusion']['headline']}"
 
 
 def check_table(played):

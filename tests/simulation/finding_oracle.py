@@ -1,4 +1,5 @@
 """Decides from the record which findings a run must report, must not report, or may report."""
+import functools
 import itertools
 import math
 from collections import defaultdict
@@ -17,8 +18,8 @@ def expectation(must, may):
     return MUST if must else EITHER if may else MUST_NOT
 
 
-def aftermaths(record, tail):
-    return [(f.start - 0.6, f.end + RECONNECTING + tail) for f in record.harmful]
+def aftermaths(faults, tail):
+    return [(f.start - 0.6, f.end + RECONNECTING + tail) for f in faults]
 
 
 def dry_spells(record, scope):
@@ -39,10 +40,12 @@ def dry_spells(record, scope):
 
 def free_times(record, scope, start, request):
     """When the request waited although nothing stood in its way."""
-    taken = [(h.start - 0.03, h.end + 0.03) for h in record.holds[request.key]]
+    taken = [(h.start - 0.03, h.end + 0.03)
+             for h in record.holds_of[request.key].during(request.start - 1, request.end + 1)]
     if scope == "client":  # it may also have lost a race, or slept until the next one
-        taken += [(o.start - record.pause - 0.05, o.end) for o in record.requests
-                  if o.key == request.key and o is not request]
+        taken += [(o.start - record.pause - 0.05, o.end)
+                  for o in record.requests_for[request.key].during(request.start, request.end + 0.3)
+                  if o is not request]
         taken += [(request.end - record.pause - 0.05, request.end)] if record.pause else []
     return list(without([(max(start, request.start), request.end)], taken))
 
@@ -52,28 +55,35 @@ def is_obvious(record, scope, start, spell):
     span = [(max(start, min(r.start for r in spell)), max(r.end for r in spell[-1:] + wronged))]
     if not wronged or total(span) < OBVIOUS:
         return False
-    excused = [*record.stalls, *aftermaths(record, 0)]
     keys, expiry = {r.key for r in spell}, max(record.lease, 10)
+    users = {record.participant[r.client] for key in keys for r in record.requests_for[key].items}
+    faults = [f for f in record.harmful if scope == "all" or f.participant in {None, *users}]
+    excused = [*record.stalls, *aftermaths(faults, 0)]
+    obvious = OBVIOUS + record.is_delayed
     if wronged[-1].end > record.window - (0 if spell[-1].granted else 0.5):
         excused.append((record.window, math.inf))
     else:  # the key may have had to expire
-        excused += [a for a, f in zip(aftermaths(record, expiry), record.harmful, strict=True)
-                    if start < f.end + RECONNECTING]
-        excused += [(c.sent, c.returned + expiry) for c in record.calls
-                    if c.key in keys and c.ending in ("doubt", "died") and c.returned > start - 0.1
-                    and (scope != "all" or record.harmful)]
+        excused += aftermaths([f for f in faults if start < f.end + RECONNECTING], expiry)
+        excused += union(
+            (c.sent, c.returned + expiry) for key in keys for c in record.in_doubt[key]
+            if c.returned > start - 0.1 and (scope != "all" or record.harmful))
+    if scope == "client" and total(without(span, excused)) > 4 + 25 * record.pause and sum(
+            h.start > r.start for r in wronged
+            for h in record.holds_of[r.key].during(r.start, r.end)) > 20 * record.clients:
+        return True
     free, refusals = [], []
-    for r in wronged[:300]:
+    for r in wronged[::1 + len(wronged) // 400]:
         own = free_times(record, scope, start, r)
         free += own
         if own == [(r.start, r.end)] and r.ending in ("busy", "deadline") and not any(
                 a < r.end and r.start < b for a, b in excused + refusals[-1:]):
             refusals.append(own[0])
-    if len(refusals) >= 6 and total(without([(refusals[0][0], refusals[-1][1])], excused)) > OBVIOUS:
+    if len(refusals) >= 6 and total(without([(refusals[0][0], refusals[-1][1])], excused)) > obvious:
         return True
-    return total(union(free)) - total(span) + total(without(span, excused)) > OBVIOUS
+    return total(union(free)) - total(span) + total(without(span, excused)) > obvious
 
 
+@functools.lru_cache(1)
 def obvious_victims(record):
     """The keys or clients, or None for everyone, that the lock plainly kept waiting."""
     scopes = ("key", "client", "all") if record.defect.get("kind") != "two_holders" else ()
@@ -83,7 +93,7 @@ def obvious_victims(record):
 
 def timeouts_on_free_keys(record):
     """The length of each timeout of a wronged request whose key nobody held meanwhile."""
-    excused = [*record.stalls, *aftermaths(record, max(record.lease, 10))]
+    excused = [*record.stalls, *aftermaths(record.harmful, max(record.lease, 10))]
     timeouts = [r for r in record.requests if r.was_wronged and r.end - r.start > 0.1
                 and r.ending in ("busy", "deadline")]
     return [r.end - r.start for r in timeouts if not any(a < r.end and r.start < b for a, b in excused)
@@ -103,7 +113,7 @@ def may_look_unserved(record):
                     r.was_wronged for r in spell):
                 return True
     timeouts = [r for r in record.requests if r.was_wronged and r.ending in ("busy", "deadline")
-                and all(h.end < r.start or h.start > r.end for h in record.holds[r.key])]
+                and not record.holds_of[r.key].during(r.start, r.end)]
     return (any(c.was_wronged for c in record.probe_calls) or record.struck("hang")
             or len(timeouts) > 2 and sum(r.end - r.start for r in timeouts) > INVISIBLE / 3)
 
@@ -116,25 +126,25 @@ def longest_gap(record):
 def expected_findings(record):
     def unexcused(calls, tail):
         return [c for c in calls
-                if not any(a < c.returned and c.sent < b for a, b in aftermaths(record, tail))]
+                if not any(a < c.returned and c.sent < b for a, b in aftermaths(record.harmful, tail))]
 
     failed = [c for c in record.calls if c.ending in ("doubt", "unavailable")]
     own_errors = [c for c in failed if c.was_wronged
                   and record.defect.get("kind") in ("error", "hang", "no_reconnect")]
-    # Errors that begin with a fault and end may be a slow recovery.
+    # Errors that begin with a fault and end are a slow recovery, which leaves the run valid.
     is_recovery = record.defect.get("end", 0) < record.window and not unexcused(own_errors[:1], 6)
-    plain_errors = [] if is_recovery else unexcused(own_errors, 0)
+    plain_errors = unexcused(own_errors, 0)
     lost = [c for c in record.calls if c.ending == "not owner" and c.sent > 0]
     overlaps = record.overlaps()
-    long_timeouts = [] if failed else [
+    long_timeouts = [] if failed or record.is_delayed else [
         t for t in timeouts_on_free_keys(record) if t > 0.15 + record.pause + 12 * record.rtt]
     blocks_for_good = record.defect.get("kind") == "stuck" or (
         record.defect.get("kind") == "refuse" and record.defect["rate"] == 1
         and record.defect["end"] > 1000 and record.defect["scope"] != "client")
     refused_stuck = blocks_for_good and any(
         r.was_wronged and r.ending in ("busy", "deadline")
-        and all(h.end + 0.2 < r.end for h in record.holds[r.key]) for r in record.requests)
-    many = len([c for c in plain_errors if c.operation == "acquire"]) > max(
+        and not record.holds_of[r.key].during(r.end - 0.2, math.inf) for r in record.requests)
+    many = not is_recovery and len([c for c in plain_errors if c.operation == "acquire"]) > max(
         record.clients, 0.08 * record.attempts_due)
     return {
         # A hold does not count if its attempt then fails to get another key.
@@ -176,9 +186,9 @@ def is_true_without_a_defect(record, run):
         return run["counts"]["granted"] == 0 or any(f["keys_never"] for f in run["faults"]) and (
             bool(record.harmful))
     named = [f for f in named if not (record.harmful and f["until_s"] > record.window - 1)]
-    return all(f["client"] is not None and f["key"] is None and sum(
+    return all(f["client"] is not None and f["key"] is None and max(f["until_s"] - f["from_s"], sum(
         r.client == f["client"] and not r.granted and f["from_s"] <= r.end <= f["until_s"] + 1e-6
-        for r in record.requests) >= 3 for f in named)
+        for r in record.requests)) >= 3 for f in named)
 
 
 def check_names(record, run):
@@ -198,10 +208,10 @@ def check_names(record, run):
     scope = record.defect["scope"] if record.defect.get("kind") == "refuse" else "key"
     victims = {victim for of, victim in obvious_victims(record) if of == scope != "all"}
     if scope == record.defect.get("scope") and record.struck("refuse"):
-        victims &= {record.defect["victim"]}
+        victims &= set(record.defect["victims"])
     if victims and named and record.defect.get("kind") in ("refuse", "leak", "stuck"):
         names = {f.get(scope) for f in named + run["verdict"]["progress"]["keys"]}
-        if not victims & names:
+        if not victims & names and all(f["kind"] != "outage" for f in named):
             yield f"wrong name: {scope} {victims} was not served, but {named[0]['text']}"
 
 
@@ -212,4 +222,6 @@ def check_findings(record, run, expected):
         is_excused = name == "unserved" and is_true_without_a_defect(record, run)
         if expected[name] == MUST_NOT and is_reported and not is_excused:
             yield f"false {name}: {run['conclusion']['headline']}"
+    if "operations" not in record.job and run["safety"]["certain_violations"] != record.overlaps():
+        yield f"violations: {run['safety']['certain_violations']} instead of {record.overlaps()}"
     yield from check_names(record, run)

@@ -21,6 +21,8 @@ NEVER = 1e6
 LOCK = "mysql/model"
 OTHER_LOCK = "mysql/other_model"
 TARGET = ["--on", "local:mysql"]
+LIMITS = {"max": "max<200ms", "p90": "p90<100ms", "tps": "tps>30/s", "recovery": "recovery<1s",
+          "success_rate": "success_rate>90%"}
 
 
 @dataclass
@@ -53,7 +55,8 @@ def draw_defect(draw, kinds=("refuse", "refuse", "refuse", "error", "hang", "lea
                              "lose", "two_holders")):
     kind, start = draw.choice(kinds), draw.uniform(1, 4)
     defect = {"kind": kind, "scope": draw.choice(["all", "key", "client"]),
-              "victim": draw.choice([0, 0, 1]), "rate": draw.choice([1, 1, 1, 0.3, 0.05]),
+              "victims": draw.choice([[0], [1], [0, 1]]),
+              "rate": draw.choice([1, 1, 1, 0.3, 0.05]),
               "start": start, "end": start + draw.choice([4, 6.5, NEVER])}
     if kind == "hang":
         defect.update(rate=1, end=start + 3.7)
@@ -73,7 +76,7 @@ def draw_load(draw):
         {"clients": 2, "think": "exponential(900ms)"},
         {"clients": 2},
         {"clients": 6, "loop": "open", "rate": rate},
-        {"clients": 6, "loop": "open", "rate": rate},
+        {"clients": 2, "loop": "open", "rate": "80/s", "backlog": 5},
         {"clients": 12, "loop": "poisson", "rate": rate},
         {"clients": 8, "loop": "poisson", "rate": rate, "stages": stages},
         {"clients": 8, "loop": "partly_open", "rate": "12/s", "cycles": 4, "think": "20ms"},
@@ -98,8 +101,10 @@ def draw_job(draw):
         job["retry"] = job["retry"].replace("none", "fixed(20ms)")  # it would spin
     if "(" in job["keys"] and draw.random() < 0.2:
         job["operations"] = {"one": {"weight": 4}, "two": {"weight": 1, "keys_per_attempt": 2}}
+    if "backlog" in load:
+        job["hold"] = "100ms"  # more than the clients can deliver
     if "burst" not in load:
-        job["warmup"] = draw.choice(["0s", "0s", "0s", "500ms"])
+        job["warmup"] = draw.choice(["0s", "0s", "1s"])
     if not load.keys() & {"burst", "stages"}:
         job["stop"] = {"duration": f"{LENGTH}s"}
     return job
@@ -110,6 +115,8 @@ def draw_harmless_fault(draw):
     return draw.choice([
         {"do": "delay", "who": "servers", "by": "1ms", "at": ms(at), "for": "100ms"},
         {"do": "delay", "who": "servers", "by": "100us", "at": "100ms", "for": "1m"},
+        {"do": "delay", "who": "servers", "by": "21ms", "at": ms(at / 4), "for": "1m"},
+        {"do": "stall", "who": "servers", "at": "500ms", "for": "50ms", "every": "3s"},
         {"do": "stall", "who": "servers", "at": ms(at), "for": "5ms"}])
 
 
@@ -123,6 +130,8 @@ def draw_fault(draw):
         fault["at"] = ms(LENGTH - 0.1)
     if action != "fail_over" and (action, who) != ("kill", "holder"):
         fault["for"] = draw.choice(["300ms", "1500ms"])
+    if (action, who) == ("pause", "holder") and draw.random() < 0.3:
+        fault.update({"at": "500ms", "for": "9s"})
     return fault
 
 
@@ -137,13 +146,14 @@ def run_case(draw, seed):
         lock["defect"] = draw_defect(draw)
     elif draw.random() < 0.1:
         lock["quota"] = 60
-    limits = [(), (), ("max", 0.2), ("tps", 30), ("success_rate", 0.9)]
+    limits = [(), (), ("max", 0.2), ("p90", 0.1), ("tps", 30), ("success_rate", 0.9)]
     if "burst" not in job["load"] and draw.random() < 0.3:
         job["faults"] = [draw_fault(draw)]
         job["participants"] = job["load"]["instances"]
         limits = [(), ("recovery", 1)]
         if lock["defect"] and job["faults"][0]["do"] == "cut":
-            lock["defect"].update(kind="no_reconnect", scope="all", rate=1, start=0, end=NEVER)
+            rate, end = draw.choice([(1, NEVER), (1, NEVER), (0.3, 10)])
+            lock["defect"].update(kind="no_reconnect", scope="all", rate=rate, start=0, end=end)
             job["faults"][0]["at"] = ms(draw.uniform(0.3, 4))
         elif lock["defect"] and draw.random() < 0.7:  # a defect that has nothing to do with the fault
             is_early = int(job["faults"][0]["at"][:-2]) < 1000
@@ -151,8 +161,7 @@ def run_case(draw, seed):
     arguments = ["run", "job.yaml", *TARGET, "--lock", LOCK]
     limit = draw.choice(limits)
     if limit:
-        arguments += ["--require", {"max": "max<200ms", "tps": "tps>30/s", "recovery": "recovery<1s",
-                                    "success_rate": "success_rate>90%"}[limit[0]]]
+        arguments += ["--require", LIMITS[limit[0]]]
     return Case("run", seed, arguments, job, {LOCK: lock}, draw_stalls(draw), limit)
 
 

@@ -79,8 +79,10 @@ bool model_server::strikes(std::string_view kind, call& c) {
   if (kind != defect_kind_ || !window_) return false;
   const duration age = time_.now() - *window_;
   if (age < seconds_in(defect_.at("start")) || age >= seconds_in(defect_.at("end"))) return false;
-  if (defect_.at("scope") == "key" && defect_.at("victim") != c.asked.key) return false;
-  if (defect_.at("scope") == "client" && defect_.at("victim") != c.client) return false;
+  const json subject = defect_.at("scope") == "key" ? c.asked.key : c.client;
+  if (defect_.at("scope") != "all" && std::ranges::count(defect_.at("victims"), subject) == 0) {
+    return false;
+  }
   if (defect_random_.uniform01() >= defect_.at("rate").get<double>()) return false;
   c.was_wronged = true;
   return true;
@@ -154,7 +156,9 @@ void model_server::free_key(std::uint32_t key) {
   lock_state& lock = locks_[key];
   lock.owner.reset();
   lock.is_leaked = false;
-  std::erase_if(lock.waiters, [](const call* c) { return c->is_disconnected; });
+  // Like a ZooKeeper node, a place in a fair queue outlives its connection.
+  if (order_ != "fifo")
+    std::erase_if(lock.waiters, [](const call* c) { return c->is_disconnected; });
   if (lock.waiters.empty()) return;
   call* next = lock.waiters.front();
   if (order_ == "lifo") next = lock.waiters.back();

@@ -1,4 +1,5 @@
 """Compares the numbers in a run.json with the record. Each check yields what is wrong."""
+import itertools
 import math
 
 # A histogram has three significant digits.
@@ -21,7 +22,9 @@ def outside(name, value, low, high=None):
 def check_counts(record, run):
     """The record has no due times, so attempts at the edges of the window may or may not count."""
     stalled = max((end - start for start, end in record.stalls if start < 0.1), default=0)
-    backlog = record.window if run["run"]["loop"] != "closed" and run["verdict"]["saturated"] else 0
+    busy = {a.client for a in record.attempts if a.start < 0 and a.end > -0.2}
+    is_crowded = len(busy) >= record.participant.count(0) and "loop" in record.job.get("load", {})
+    backlog = record.window if is_crowded else 0
     first = 0.001 + stalled + backlog if record.attempts[0].start < 0 else 0
     possible = [a for a in record.attempts if a.start >= 0]
     certain = [a for a in possible if first <= a.start < record.window - 1e-6
@@ -39,6 +42,10 @@ def check_counts(record, run):
     unsent = counts["in_flight_at_end"]
     if not len(certain) <= counts["attempts"] <= len(possible) + unsent:
         yield f"counts: {counts['attempts']} attempts instead of {len(certain)} to {len(possible)}"
+    load = record.job.get("load", {})
+    if load.get("loop") == "open" and min(record.death) == math.inf:
+        due = float(load["rate"][:-2]) * record.window
+        yield from outside("arrivals", counts["attempts"] + counts["dropped"], due - 1, due + 1)
     if counts["attempts"]:
         yield from outside("success rate", run["success_rate"],
                            counts["granted"] / (counts["attempts"] + counts["dropped"]))
@@ -57,7 +64,7 @@ def due_times(record, attempts):
         return [0] * len(attempts)
     if record.faults:
         return None
-    if load.get("loop") == "open" and attempts[0] is record.attempts[0]:
+    if load.get("loop") == "open" and "backlog" not in load and attempts[0] is record.attempts[0]:
         rate = float(load["rate"][:-2])
         first = min(a.start - n / rate for n, a in enumerate(attempts))
         return None if record.stalls and min(record.stalls)[0] < 0.1 else [
@@ -103,6 +110,9 @@ def check_rates(record, run):
     if not is_inexact:
         yield from outside("TPS", run["tps"], tps)
     waits = [a for a in record.attempts if a.end > 0]
+    if min(record.death) == math.inf:
+        yield from outside("max", seconds(run["quantiles"]["response"]["max_ns"]),
+                           max(a.end - a.start for a in waits if a.start < record.window), math.inf)
     # A client that sleeps between tries may be paused or killed before it ends its attempt.
     asleep = total_stall(record) + sum(f.end - f.start + 0.2 for f in record.faults)
     yield from outside("longest wait", seconds(run["fairness"]["longest_wait_ns"]),
@@ -134,7 +144,15 @@ def recovery_bounds(record, fault):
     if not keys or record.job.get("keys") in ("own", "unique"):
         return fault.start, math.inf
     back = max(next_grant([c for c in calls if c.key == key], fault.start) for key in keys)
-    return back, back
+    awaited = {c.key for c in calls if c.ending == "died"} if fault.action == "kill" else set()
+    for key in awaited:  # a dead waiter gets its turn, and keeps the key for a lease
+        for before, after in itertools.pairwise(record.holds_of[key].items):
+            has_waiter = any(r.start < before.end and r.end >= after.start
+                             for r in record.requests_for[key].during(before.end, before.end))
+            if (fault.start < before.end < fault.start + record.lease and has_waiter
+                    and after.start - before.end > 1.5 + total_stall(record)):
+                back = max(back, after.start)
+    return back, math.inf if awaited else back
 
 
 def check_recovery(record, run):

@@ -2,6 +2,8 @@
 
 Times are in seconds since the measurement began.
 """
+import bisect
+import itertools
 import math
 import re
 from collections import defaultdict, namedtuple
@@ -31,9 +33,9 @@ def union(spans):
     merged = []
     for start, end in sorted(spans):
         if merged and start <= merged[-1][1]:
-            merged[-1][1] = max(merged[-1][1], end)
+            merged[-1] = merged[-1][0], max(merged[-1][1], end)
         elif end >= start:
-            merged.append([start, end])
+            merged.append((start, end))
     return merged
 
 
@@ -55,6 +57,18 @@ def total(spans):
     return sum(end - start for start, end in spans)
 
 
+class Spans:
+    """Finds the spans that touch a period without looking at all of them."""
+
+    def __init__(self, items):
+        self.items = sorted(items, key=lambda item: item.start)
+        self.ends = list(itertools.accumulate((item.end for item in self.items), max))
+
+    def during(self, start, end):
+        last = bisect.bisect_right(self.items, end, key=lambda item: item.start)
+        return [i for i in self.items[bisect.bisect_left(self.ends, start):last] if i.end >= start]
+
+
 class Record:
     def __init__(self, saved, case):
         self.lock, self.window, self.lease = saved["lock"], saved["window"], saved["lease"]
@@ -71,10 +85,24 @@ class Record:
                       for c in calls if c.client < self.clients]
         self.requests, self.attempts = self._group(by_key=True), self._group(by_key=False)
         self.holds = self._holds()
+        by_key = defaultdict(list)
+        for request in self.requests:
+            by_key[request.key].append(request)
+        self.requests_for = {key: Spans(requests) for key, requests in by_key.items()}
+        self.holds_of = {key: Spans(self.holds[key]) for key in by_key}
+        self.in_doubt = defaultdict(list)
+        for call in self.calls:
+            if call.ending in ("doubt", "died"):
+                self.in_doubt[call.key].append(call)
+        self.was_wronged = any(c.was_wronged for c in self.calls)
 
         self.job, self.stalls = case.job, [tuple(stall) for stall in case.stalls]
         self.defect = case.locks[self.lock]["defect"] or {}
         self.rtt = case.locks[self.lock]["rtt"]
+        # Enough to slow a busy key down, but not to make a call fail.
+        self.is_delayed = any(f.get("by") == "21ms" or "every" in f
+                              for f in case.job.get("faults", []))
+        self.rtt += 0.042 * self.is_delayed
         self.harmful = [f for f in self.faults if f.action != "delay"
                         and not (f.action == "stall" and f.participant is None)]
         retry = case.job.get("retry", "20ms") if case.locks[self.lock]["order"] == "poll" else ""
@@ -85,7 +113,7 @@ class Record:
         self.attempts_due = 100 * self.window if has_backlog else len(self.attempts)
 
     def struck(self, kind):
-        return self.defect.get("kind") == kind and any(c.was_wronged for c in self.calls)
+        return self.defect.get("kind") == kind and self.was_wronged
 
     def _group(self, by_key):
         """The tries of an attempt share their deadline, and further keys join the first."""

@@ -2,6 +2,7 @@
 """Plays seeds of a command in the simulator, and prints every wrong number or verdict."""
 import argparse
 import contextlib
+import dataclasses
 import json
 import multiprocessing
 import os
@@ -71,6 +72,9 @@ def play(program, command, keep, seed):
         if command == "run" and seen and (relative := generator.relative_of(case)):
             again, _ = command_oracle.judge(Played(program, relative, folder / "relative"))
             problems += [f"{p} (with a harmless fault or other traffic)" for p in again]
+        if command == "run" and case.stalls and case.limit and played.status == 1:
+            calm = Played(program, dataclasses.replace(case, stalls=[]), folder / "calm")
+            problems += command_oracle.check_stalls(played, calm)
     undecided = {f"either: {name}" for e in expectations for name in e if e[name] == EITHER}
     seen.update([*undecided, "some either"] if undecided else [])
     return problems, seen
