@@ -11,7 +11,10 @@ namespace {
 
 // A lottery lets a client miss this many turns once in 500 million times.
 constexpr std::int64_t most_missed_turns = 20;
+// The usual and the longest time for which a library sleeps between two tries.
 constexpr std::int64_t assumed_hidden_pause_ns = 250'000'000;
+constexpr std::int64_t longest_hidden_pause_ns = 3'000'000'000;
+// A starving client may make only one long attempt, so its time counts as denials.
 constexpr std::int64_t starving_ns_per_denial = 1'000'000'000;
 
 }  // namespace
@@ -100,6 +103,11 @@ void unserved_log::failed(const seat_state& s, const event& e) {
   if (was_refused && k.unserved.open.granted_ns > own.open.until_ns) ++own.open.losses;
   own.missed_turns += k.turns - s.turns;
   if (watches_clients_) count_in(own);
+  const std::int64_t free_ns = e.at_ns - std::max(s.since_ns, k.unserved.open.released_ns);
+  if (shape_.hides_retries && was_refused && is_free(k) && k.doubt_until_ns == 0 &&
+      free_ns > longest_hidden_pause_ns) {
+    own.open.denials += (e.at_ns - s.since_ns) / starving_ns_per_denial;
+  }
   if (k.unserved.is_running) count_in(k.unserved);
   if (k.is_wanted) count_in(all_);
 }
@@ -166,7 +174,8 @@ void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
     return !shape_.hides_retries || s.was_refused ||
            (s.found_it_free && k.unserved.open.granted_ns < s.since_ns);
   };
-  const bool has_lone_waiter = k.users == 1 && k[step::asking] == 1 && is_awake(seats_[k.seats]);
+  const bool has_lone_waiter =
+      k.users == 1 && k[step::asking] == 1 && k.doubt_until_ns == 0 && is_awake(seats_[k.seats]);
   const std::uint32_t before = std::exchange(k.lone_seat, has_lone_waiter ? k.seats : no_seat);
   if (before == k.lone_seat) return;
   if (has_lone_waiter) return set_running(clients_[k.seats / shape_.steps], true, at_ns, 1);

@@ -48,5 +48,18 @@ TEST(unserved_log, lets_a_library_sleep_after_it_has_met_a_holder) {
   EXPECT_EQ(longest_unserved_ms({.clients = 2, .hides_retries = true}, steps), 1501);
 }
 
+TEST(unserved_log, does_not_let_a_library_sleep_until_a_long_timeout) {
+  using enum event_kind;
+  unserved_log log(1, {.clients = 2, .hides_retries = true});
+  const std::vector<timed_step> steps{
+      {1, 0, began},    {2, 0, granted},         {3, 1, began},        {4, 0, released},
+      {5, 0, answered}, {20'003, 1, refused, 1}, {20'003, 1, ended, 1}};
+  for (const timed_step& s : steps) log.see({s.at_ms * 1'000'000, s.token, 0, s.client, s.kind});
+  const std::vector<unserved_interval> found = log.finish();
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].scope, unserved_scope::client);
+  EXPECT_EQ(found[0].denials, 20);
+}
+
 }  // namespace
 }  // namespace lockmark::check

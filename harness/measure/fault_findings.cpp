@@ -91,7 +91,7 @@ std::vector<check::grant_stamp> holds_at(std::int64_t at_ns, const findings& fou
     std::erase_if(open, [&](const check::grant_stamp& earlier) {
       return earlier.key == g.key && !(earlier.shared && g.shared);
     });
-    if (g.released_ns > at_ns) open.push_back(g);
+    if (g.released_ns >= at_ns) open.push_back(g);
   }
   return open;
 }

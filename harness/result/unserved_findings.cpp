@@ -58,6 +58,7 @@ class interval_judge {
   bool looks_leaked(const unserved_interval& i) const {
     const bool was_contested = i.winner_waited || static_cast<double>(i.requests) > least_denials;
     return may_be_leaked(i) && was_contested && i.served_ns != 0 && i.stray_ns == 0 &&
+           i.served_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i) &&
            i.until_ns >= i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) &&
            remainder_ns(i, 0) > 0;
   }
@@ -137,7 +138,9 @@ class interval_judge {
 
   void add_excuses(const unserved_interval& i, bool awaits_expiry, std::vector<excuse>& to) const {
     std::ranges::copy_if(pauses_, std::back_inserter(to), [&](auto& e) { return concerns(e, i); });
-    const std::int64_t expiry_ns = rules_.abandoned_for().count();
+    // A client's interval leaves out its waits for keys that are known to be in doubt.
+    const bool is_client = i.scope == unserved_scope::client;
+    const std::int64_t expiry_ns = (is_client ? rules_.expiry() : rules_.abandoned_for()).count();
     // An outage is reported even if a failed call explains it, unless a fault explains that call.
     bool excuses_doubt = i.scope != unserved_scope::all;
     for (excuse e : faults_) {
@@ -156,7 +159,8 @@ class interval_judge {
       }
       if (e.blocks_keys && (may_be_late || concerns(e, i))) to.push_back(e);
     }
-    if (i.doubt_until_ns != 0 && excuses_doubt && awaits_expiry) {
+    if (i.doubt_until_ns != 0 && excuses_doubt && awaits_expiry &&
+        !(is_client && i.doubt_from_ns != 0)) {
       to.push_back({i.doubt_from_ns, i.doubt_until_ns + expiry_ns});
     }
   }
@@ -238,14 +242,14 @@ std::vector<unserved_interval> with_probes(const result& r) {
   return all;
 }
 
-// A dead client's place in a queue can block a key long after the next grant.
+// The victim's lost call, or its place in a queue, can block a key long after the next grant.
 void add_later_blockage(const result& r, fault_finding& f) {
-  if (!f.participant || f.for_s > 0 || r.job.is_standby() || r.job.has_private_keys()) return;
+  if (!f.participant || f.delay_ns > 0 || r.job.is_standby() || r.job.has_private_keys()) return;
   const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
   for (const unserved_interval& i : r.found.intervals) {
-    const bool follows_death = std::abs(i.doubt_from_ns - at_ns) < check::prompt_ns &&
+    const bool follows_fault = std::abs(i.doubt_from_ns - at_ns) < check::prompt_ns &&
                                i.from_ns < at_ns + r.progress.expiry_ns + least_unserved_ns;
-    if (i.scope != unserved_scope::key || !follows_death || i.waited_ns < least_unserved_ns)
+    if (i.scope != unserved_scope::key || !follows_fault || i.waited_ns < least_unserved_ns)
       continue;
     f.blocked_ns = std::max(f.blocked_ns, i.until_ns - at_ns);
     const bool is_probed = std::ranges::count(f.unasked_keys, i.key) > 0;

@@ -9,7 +9,7 @@ from record import total, union, without
 MUST, MUST_NOT, EITHER = "must report", "must not report", "either"
 # Anybody would notice a defect that keeps clients from a free key for the first time, and nobody
 # could be sure of one that lasts for less than the second.
-OBVIOUS, INVISIBLE = 1.4, 0.85
+OBVIOUS, INVISIBLE = 1.25, 0.89
 # After a fault, clients may need this long to connect again.
 RECONNECTING = 3.6
 
@@ -56,6 +56,8 @@ def is_obvious(record, scope, start, spell):
     if not wronged or total(span) < OBVIOUS:
         return False
     keys, expiry = {r.key for r in spell}, max(record.lease, 10)
+    if scope == "client" and any(c.returned > start for key in keys for c in record.in_doubt[key]):
+        return False  # the errors or the key are the finding
     users = {record.participant[r.client] for key in keys for r in record.requests_for[key].items}
     faults = [f for f in record.harmful if scope == "all" or f.participant in {None, *users}]
     excused = [*record.stalls, *aftermaths(faults, 0)]
@@ -191,6 +193,13 @@ def is_true_without_a_defect(record, run):
         for r in record.requests)) >= 3 for f in named)
 
 
+def imitates_a_leak(record, key):
+    """Whether by chance the key refused request after request, for just one lease."""
+    return any(abs(after.start - before.start - record.lease) < 0.25 * record.lease and sum(
+        r.was_wronged for r in record.requests_for[key].during(before.end, after.start)) > 2
+        for before, after in itertools.pairwise(record.holds_of[key].items))
+
+
 def check_names(record, run):
     """Whatever a finding says about a key, a client and a time must be true."""
     named = run["verdict"]["progress"].get("unserved", [])
@@ -203,7 +212,8 @@ def check_names(record, run):
             yield f"false statement: nobody asked, but {f['text']}"
     leaked = {c.key for c in record.calls if c.operation == "release" and c.was_wronged}
     for f in named + run["verdict"]["progress"]["keys"]:
-        if "leaks keys" in f["text"] and not (record.struck("leak") and f["key"] in leaked):
+        if "leaks keys" in f["text"] and not (
+                record.struck("leak") and f["key"] in leaked or imitates_a_leak(record, f["key"])):
             yield f"false leak: {f['text']}"
     scope = record.defect["scope"] if record.defect.get("kind") == "refuse" else "key"
     victims = {victim for of, victim in obvious_victims(record) if of == scope != "all"}

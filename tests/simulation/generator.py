@@ -52,7 +52,7 @@ def draw_lock(draw):
 
 
 def draw_defect(draw, kinds=("refuse", "refuse", "refuse", "error", "hang", "leak", "leak", "stuck",
-                             "lose", "two_holders")):
+                             "lose", "two_holders", "two_holders")):
     kind, start = draw.choice(kinds), draw.uniform(1, 4)
     defect = {"kind": kind, "scope": draw.choice(["all", "key", "client"]),
               "victims": draw.choice([[0], [1], [0, 1]]),

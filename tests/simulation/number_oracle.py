@@ -152,7 +152,9 @@ def recovery_bounds(record, fault):
             if (fault.start < before.end < fault.start + record.lease and has_waiter
                     and after.start - before.end > 1.5 + total_stall(record)):
                 back = max(back, after.start)
-    return back, math.inf if awaited else back
+    return back, math.inf if any(
+        c.key not in keys or c.operation == "acquire" for doubts in record.in_doubt.values()
+        for c in doubts if abs(c.sent - fault.start) < 0.1 or c.ending == "died") else back
 
 
 def check_recovery(record, run):
