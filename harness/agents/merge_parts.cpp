@@ -281,7 +281,8 @@ run::result parts::merge(
     if (m != nullptr) known.push_back(m);
   }
   ended_pool pool(known);
-  const auto shape = run::shape_of({lock, a.job, told.holders(), &*a.clocks});
+  auto shape = run::shape_of({lock, a.job, told.holders(), &*a.clocks});
+  shape.hides_retries = true;  // the client may be an external one
   check::guard_replay guard(clients, lock.has.has(feature::fencing_token), &*a.clocks);
   run::collector all_of_it(pool, shape, a.window, on_interval,
                            [&guard](const check::event& e) { guard.see(e); });

@@ -158,6 +158,7 @@ TEST(aftermath, of_a_server_is_that_of_the_last_key) {
 TEST(aftermath, counts_keys_that_are_wanted) {
   std::vector<grant_stamp> grants = grants_at({990, 1010, 1020});
   grants.push_back({4000 * ms, 1, 1, 3990 * ms});
+  grants.back().asked_ns = 3990 * ms;
   const auto found = find_aftermath({{1000 * ms, false}}, grants, {}, {}, 5000 * ms);
   EXPECT_EQ(found[0].recovery_ns, 10 * ms);
   EXPECT_EQ(found[0].keys, 1U);

@@ -197,6 +197,7 @@ void run_controller::pass_on(Call call) {
 
 history_checker::shape run_controller::checked_shape() {
   history_checker::shape shape = shape_of({setup_.lock, job_, setup_.holders, pool_.clocks()});
+  shape.hides_retries = setup_.external.has_value();
   if (setup_.keys.is_large()) shape.dirty = &setup_.keys.dirty();
   if (job_.stages.empty() && setup_.pacer == nullptr) return shape;
   shape.on_attempt = [this](const finished_attempt& attempt) {

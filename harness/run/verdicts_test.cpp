@@ -313,7 +313,9 @@ TEST_F(verdicts, many_renewals_or_releases_in_doubt_invalidate_a_run) {
   r = simulate(reentrant_);
   EXPECT_FALSE(r.verdict.valid);
   EXPECT_THAT(text_of(r.verdict.reasons.at(0)), HasSubstr("release in doubt"));
-  r.job.faults["1.do"] = "cut";
+  r.job.faults = {{"1.do", "stall"}, {"1.who", "servers"}, {"1.at", "0s"}, {"1.for", "1ms"}};
+  EXPECT_TRUE(judge_errors(r).many) << "a harmless fault excuses nothing";
+  r.job.faults["1.for"] = "6s";
   EXPECT_FALSE(judge_errors(r).many);
 }
 
