@@ -101,7 +101,7 @@ TEST_F(findings_of_faults, a_recovery_unlike_theory_does_not_agree) {
 
 // No further grant: that agrees only with a lock that nobody releases.
 TEST_F(findings_of_faults, no_recovery_is_none) {
-  found_.unserved = {{0, 0}};
+  found_.unserved = {{0, at(600)}};
   grant(500, 2);
   kill(1'000);
   EXPECT_FALSE(judged().at(0).recovery_ns);

@@ -27,6 +27,13 @@ bool concerns(const excuse& e, const trouble& t) {
   return !e.participant || *e.participant == t.worker || t.counts[counter::doubt_deadline] > 0;
 }
 
+// An attempt from the warm-up has no count, but the time that it waited for a reply is recorded.
+bool has_calls_in_doubt(const trouble& t) {
+  using enum counter;
+  return t.counts[doubt_lost] + t.counts[doubt_deadline] + t.counts[release_doubt] > 0 ||
+         (t.errors.failed_ns > 0 && t.counts[unavailable] + t.counts[release_unavailable] == 0);
+}
+
 // A fault excuses the errors while it lasts, and an episode that ends soon afterwards. A slower
 // recovery is reported, but only a client that never recovers makes the run INVALID.
 void add_unexcused(const result& r, const std::vector<excuse>& excuses,
@@ -38,9 +45,7 @@ void add_unexcused(const result& r, const std::vector<excuse>& excuses,
     bool is_excused = false;
     bool is_recovering = false;
     for (const excuse& e : excuses) {
-      const auto in_doubt = t.counts[counter::doubt_lost] + t.counts[counter::doubt_deadline] +
-                            t.counts[counter::release_doubt];
-      if (is_mild(duration{e.delay_ns}, r.job) && in_doubt > 0) continue;
+      if (is_mild(duration{e.delay_ns}, r.job) && has_calls_in_doubt(t)) continue;
       if (!concerns(e, t) || t.until_ns < e.from_ns) continue;
       const std::int64_t due_ns = e.until_ns + reconnect_ns;
       is_excused |=

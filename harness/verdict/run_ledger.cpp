@@ -298,7 +298,8 @@ class run_evidence {
     // In earlier formats, any fault excuses every lost lock, except for the death of a holder.
     const bool may_lose_locks = std::ranges::any_of(
         at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
-    if (const auto lost = lost_locks(); lost && (has_intervals() || !may_lose_locks))
+    const bool has_excuses = !at("/verdict/unexcused").is_null();
+    if (const auto lost = lost_locks(); lost && (has_excuses || !may_lose_locks))
       found_.refute(kind::advisory, *lost);
     if (at("/late_grants/timeout_ignored") == true) {
       found_.refute(kind::advisory,

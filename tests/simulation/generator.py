@@ -140,7 +140,31 @@ def draw_stalls(draw):
     return [[start, start + draw.choice([0.03, 0.3, 1.4])] for start in starts]
 
 
+def timed_case(draw, seed):
+    """A steady load with events in an order that independent draws seldom produce."""
+    rate = f"{draw.choice([40, 80])}/s"
+    job = {"load": {"instances": 2, "clients": 6, "loop": "open", "rate": rate}, "hold": "2ms",
+           "keys": draw.choice(["uniform(16)", "unique"]), "warmup": "0s", "seed": seed,
+           "give_up_after": "30s", "stop": {"duration": f"{LENGTH}s"}}
+    lock = draw_lock(draw)
+    case = Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock})
+    if seed % 2 == 0:  # a stall that is long enough to reach a percentile
+        start = draw.uniform(1, 8)
+        case.stalls, case.limit = [[start, start + 2]], ("p90", 0.1)
+        case.arguments += ["--require", LIMITS["p90"]]
+    elif seed % 4 == 1:  # a defect that is over before a fault begins
+        lock["defect"] = {**draw_defect(draw, ("error",)), "scope": "all", "start": 1, "end": 5}
+        job["faults"] = [{"do": "cut", "who": "servers", "at": "8s", "for": "300ms"}]
+    else:  # a wait from the warm-up into the measurement, whose start only stages fix in advance
+        job["load"].update(loop="poisson", clients=50, stages=[{**job.pop("stop"), "target": rate}])
+        job["warmup"] = "1s"
+        lock["defect"] = {**draw_defect(draw, ("hang",)), "scope": "all", "start": -0.3, "end": 1.6}
+    return case
+
+
 def run_case(draw, seed):
+    if seed % 25 == 24:
+        return timed_case(draw, seed)
     job, lock = draw_job(draw), draw_lock(draw)
     if seed % 2:
         lock["defect"] = draw_defect(draw)

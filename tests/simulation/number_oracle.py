@@ -111,7 +111,11 @@ def check_rates(record, run):
         yield from outside("TPS", run["tps"], tps)
     waits = [a for a in record.attempts if a.end > 0]
     if min(record.death) == math.inf:
-        yield from outside("max", seconds(run["quantiles"]["response"]["max_ns"]),
+        longest = run["quantiles"]["response"]["max_ns"]
+        if not isinstance(longest, str) and any(
+                not a.granted and a.start < record.window for a in waits):
+            yield f"max: {longest} is exact, although a wait ended without a grant"
+        yield from outside("max", seconds(longest),
                            max(a.end - a.start for a in waits if a.start < record.window), math.inf)
     # A client that sleeps between tries may be paused or killed before it ends its attempt.
     asleep = total_stall(record) + sum(f.end - f.start + 0.2 for f in record.faults)
