@@ -19,7 +19,7 @@ target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE} ${SASL2_INC
 target_link_libraries(lm_zookeeper PUBLIC lm_cluster_watch)
 lockmark_test(zookeeper_unit_test
   SOURCES connection/frames_test.cpp connection/paths_test.cpp connection/servers_test.cpp
-    inspection/preflight_test.cpp inspection/quota_test.cpp
+    connection/session_socket_test.cpp inspection/preflight_test.cpp inspection/quota_test.cpp
   USES lm_zookeeper LABELS unit)
 # No server that is a real one, but sockets and real time.
 lockmark_test(zookeeper_hostile_test SOURCES connection/hostile_test.cpp USES lm_zookeeper LABELS

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <utility>
 
 namespace lockmark::zookeeper {
 namespace {
@@ -28,11 +29,11 @@ bool has_ended(int fd) {
 }
 
 // The kernel caps the low-water mark at the amount of data that it is willing to buffer.
-std::size_t low_water_mark(int fd) {
+int socket_size(int fd, int option) {
   int bytes = 0;
   socklen_t size = sizeof bytes;
-  getsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, &size);
-  return static_cast<std::size_t>(bytes);
+  getsockopt(fd, SOL_SOCKET, option, &bytes, &size);
+  return bytes;
 }
 
 }  // namespace
@@ -107,8 +108,12 @@ inbox::sight inbox::look(int fd, std::optional<body> awaited) {
     if (bytes_.size() >= wanted) break;
     bytes_.resize(wanted);
   }
+  // Linux charges a partly read segment in full, so the start of one message can fill the receive
+  // buffer and keep its rest out. The socket is then readable too early. A higher low-water mark
+  // makes the buffer grow.
+  if (std::cmp_equal(low_water_, wanted)) wait_for(fd, socket_size(fd, SO_RCVBUF));
   wait_for(fd, static_cast<int>(wanted));
-  if (wanted > frame_limit && low_water_mark(fd) < wanted) {
+  if (wanted > frame_limit && std::cmp_less(socket_size(fd, SO_RCVLOWAT), wanted)) {
     wrong_ = fmt::format(
         "a message of {} bytes does not fit in the socket buffer; raise net.ipv4.tcp_rmem to twice "
         "that size",
