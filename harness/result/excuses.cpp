@@ -50,6 +50,7 @@ void add_unexcused(const result& r, const std::vector<excuse>& excuses,
       const std::int64_t due_ns = e.until_ns + reconnect_ns;
       is_excused |=
           earliest_call_ns(r, t) <= e.until_ns || earliest_call_ns(r, episode.back()) <= due_ns;
+      is_recovering |= e.has_unknown_end();
       is_recovering |=
           !never_ends && first.until_ns >= e.from_ns && earliest_call_ns(r, first) <= due_ns;
     }

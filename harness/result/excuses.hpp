@@ -15,6 +15,9 @@ struct excuse {
   std::optional<std::uint32_t> participant{};  // whose calls may fail; unset: everyone's
   bool blocks_keys = true;    // false for a death, whose keys the history marks one by one
   std::int64_t delay_ns = 0;  // as in fault_finding
+
+  // A command without `for`. What follows it is reported, but does not make the run undecided.
+  bool has_unknown_end() const { return !participant && from_ns == until_ns; }
 };
 
 // One for each fault that is not harmless.

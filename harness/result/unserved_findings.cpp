@@ -92,6 +92,12 @@ class interval_judge {
     return all;
   }
 
+  bool may_follow_command(const unserved_interval& i) const {
+    return std::ranges::any_of(faults_, [&i](const excuse& e) {
+      return e.has_unknown_end() && e.from_ns < i.from_ns + least_unserved_ns;
+    });
+  }
+
   bool lasts_to_the_end(const unserved_interval& i) const {
     return i.until_ns >= end_ns_ - (i.served_ns == 0 ? least_unserved_ns : 0);
   }
@@ -296,7 +302,7 @@ void judge_unserved(result& r, const progress_rules& rules) {
   });
   for (auto i = all.begin(); i != all.end(); ++i) {
     invariant(i->served_ns == 0 || i->until_ns <= i->served_ns, "a grant ends an interval");
-    if (i->scope == unserved_scope::all) {
+    if (i->scope == unserved_scope::all && !judge.may_follow_command(*i)) {
       const std::int64_t end_ns = r.window_start_ns + r.window_ns;
       const std::int64_t in_window_ns =
           judge.remainder_ns(*i, least_unserved_ns, judge.in_window());

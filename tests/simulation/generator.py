@@ -157,7 +157,7 @@ def timed_case(draw, seed):
         job["faults"] = [{"do": "cut", "who": "servers", "at": "8s", "for": "300ms"}]
     else:  # a wait from the warm-up into the measurement, whose start only stages fix in advance
         job["load"].update(loop="poisson", clients=50, stages=[{**job.pop("stop"), "target": rate}])
-        job["warmup"] = "1s"
+        job.update(warmup="1s", wait=draw.choice(["700ms", "1s"]))
         lock["defect"] = {**draw_defect(draw, ("hang",)), "scope": "all", "start": -0.3, "end": 1.6}
     return case
 
