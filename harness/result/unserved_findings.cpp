@@ -25,6 +25,16 @@ constexpr double least_denials = 3;
 constexpr std::int64_t releases_per_handoff = 8;
 constexpr std::size_t most_unserved_findings = 20;
 
+// The median of the releases that worked. Those that failed have usually waited for a timeout.
+std::int64_t usual_release_ns(const result& r) {
+  const stats::histogram& releases = r.totals[series::release];
+  const tally& n = r.totals.counts;
+  const auto failed =
+      static_cast<double>(n[counter::release_doubt] + n[counter::release_unavailable]);
+  const auto all = static_cast<double>(releases.count());
+  return failed < all ? releases.value_at_quantile((1 - (failed / all)) / 2) : 0;
+}
+
 class interval_judge {
  public:
   interval_judge(const result& r, const progress_rules& rules)
@@ -119,7 +129,7 @@ class interval_judge {
     // In an outage, the latest release is slow because of the outage.
     const std::int64_t release_ns = i.scope == unserved_scope::all ? 0 : i.latency_ns;
     return rules_.ordinary_delay().count() +
-           (releases_per_handoff * std::max(release_ns, median_release_ns_));
+           (releases_per_handoff * std::max(release_ns, usual_release_ns_));
   }
 
   std::int64_t expiry_error_ns(const unserved_interval& i) const {
@@ -175,7 +185,7 @@ class interval_judge {
   const progress_rules& rules_;
   const std::vector<excuse> faults_;
   const std::int64_t end_ns_;
-  const std::int64_t median_release_ns_ = run_.totals[series::release].value_at_quantile(0.5);
+  const std::int64_t usual_release_ns_ = usual_release_ns(run_);
   std::vector<excuse> pauses_;
 };
 

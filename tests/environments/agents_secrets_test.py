@@ -60,7 +60,7 @@ class Quick(Case):
         folders = {"TMPDIR": str(self.disk), "LOCKMARK_CACHE": str(self.disk / "cache")}
         coordinator = self.start("run", "endless.yaml", "--agents", "1", "--invitation", "current",
                                  "--out", self.disk / "runs", "--set", "keys=own", *options,
-                                 env=folders)
+                                 "--set", "give_up_after=60s", env=folders)
         address = next(filter(None, (re.search(r"--join (\S+)", s) for s in coordinator.stderr)))[1]
         agent = self.start("agent", "--join", address, "--invitation", "current",
                            "--keep", self.disk / "parts", env=folders)

@@ -166,8 +166,9 @@ std::vector<lock_kind> model_locks(const json& world) {
 }  // namespace lockmark::simulation
 
 int main(int argc, char** argv) try {
-  using namespace lockmark;
-  checks_invariants = true;
+  namespace cli = lockmark::cli;
+  namespace simulation = lockmark::simulation;
+  lockmark::checks_invariants = true;
   const auto world = simulation::json::parse(std::ifstream("world.json"));
   simulation::simulated_machine host(world);
   const cli::catalogue known(simulation::model_locks(world));
