@@ -45,7 +45,8 @@ std::vector<std::string> brief(std::vector<std::string> arguments) {
 // A shipped job, shortened in such a way that even a slow server grants some attempts.
 std::vector<std::string> brief_shipped(const std::string& job, const std::string& target,
                                        const std::string& out) {
-  auto words = with_settings(brief({"run", job, "--on", target, "--out", out}), {"warmup=0s"});
+  auto words = with_settings(brief({"run", job, "--on", target, "--out", out}),
+                             {"warmup=0s", "give_up_after=60s"});  // also the limit of a login
   const std::string name = fs::path(job).stem();
   if (name == "transfer") words = with_settings(words, {"key_order=sorted"});
   if (name == "many_keys") words = with_settings(words, {"keys=uniform(20000)"});
