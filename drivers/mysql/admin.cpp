@@ -186,14 +186,23 @@ task<std::vector<stored_run>> mysql_admin::list_runs(time_point deadline) {
   co_await find_servers(deadline);
   std::map<std::string, stored_run> runs;
   tables_by_run everywhere;
+  std::set<const connection*> writers;
   for (connection& c : survey_->servers()) {
+    const bool writable = co_await is_writable(c, deadline);
+    if (writable) writers.insert(&c);
+  }
+  std::set<std::string> on_writers;
+  for (connection& c : survey_->servers()) {
+    // A replica may still be applying the writes of a run that has ended.
+    const bool may_lag = !writers.empty() && !writers.contains(&c);
     const tables_by_run here = co_await list_tables(c, deadline);
     for (const auto& [id, tables] : here) {
       stored_run& run = runs[id];
+      if (!may_lag) on_writers.insert(id);
       bool live = co_await is_marked(id, deadline);
       for (const std::string& name : tables) {
         everywhere[id].insert(name);
-        if (live) continue;
+        if (live || may_lag) continue;
         const std::string activity = co_await table_activity(c, name, deadline);
         run.activity += activity;
         if (name.ends_with("_for_update")) live = co_await has_locked_rows(c, name, deadline);
@@ -206,6 +215,7 @@ task<std::vector<stored_run>> mysql_admin::list_runs(time_point deadline) {
     const std::set<std::string>& tables = everywhere[id];
     run.id = id;
     run.contents = fmt::format("table{} {}", tables.size() > 1 ? "s" : "", fmt::join(tables, ", "));
+    if (!on_writers.contains(id)) run.contents += " (only on a read-only server, which may lag)";
     all.push_back(std::move(run));
   }
   co_return all;

@@ -125,6 +125,8 @@ class Matrix(support.Case):
                     print(name, f"{runs[name]['tps']:.1f}/s", *problems, flush=True)
                     self.assertFalse(problems, f"on local:{topology}, the job {json.dumps(job)}")
             with self.subTest("leftovers", topology=topology):
+                support.wait_for(lambda: "which may lag" not in self.call("clean", servers.url).text,
+                                 "the replicas")
                 self.assertIn("Nothing to remove", self.call("clean", servers.url).text)
         return runs
 

@@ -119,5 +119,16 @@ TEST_F(balancer, clean_reaches_every_server) {
   EXPECT_EQ(tables() + tables(second_server()), "");
 }
 
+TEST_F(balancer, writes_that_reach_only_a_replica_are_no_sign_of_a_run) {
+  const std::string table = "app_db.lockmark_20261225101500ab12_shedlock";
+  sql("CREATE TABLE " + table + " (name INT)");
+  set_global("read_only", "1");
+  const auto observer = make_admin(l, {url, {"other", {}}, {}});
+  const stored_run before = finish(observer->list_runs(deadline())).at(0);
+  EXPECT_THAT(before.contents, HasSubstr("only on a read-only server"));
+  sql("INSERT INTO " + table + " VALUES (1)");
+  EXPECT_EQ(finish(observer->list_runs(deadline())).at(0).activity, before.activity);
+}
+
 }  // namespace
 }  // namespace lockmark::mysql
