@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <tuple>
 
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/outcome.hpp"
 
 namespace lockmark::check {
 namespace {
 
-// An attempt that fails this soon after a release may simply have lost a race with it.
-constexpr std::int64_t release_race_ns = 100'000'000;
 constexpr std::uint8_t repeated_grants = 2;
 
 }  // namespace
@@ -50,7 +49,7 @@ void blocked_keys::granted(const event& e, bool draining) {
   } else {
     const attempt& waiter = attempts_[e.client];
     const std::int64_t idle_ns = e.at_ns - std::max(k.released_ns, waiter.began_ns);
-    if (draining && k.holders == 0 && k.regrants == repeated_grants && idle_ns > release_race_ns) {
+    if (draining && k.holders == 0 && k.regrants == repeated_grants && idle_ns > prompt_ns) {
       starve(e);
       if (!waiter.polls) k.refused_ns = e.at_ns;
       suspect_key& freed = freed_.emplace_back(describe(e.key));
@@ -81,7 +80,7 @@ void blocked_keys::ended(const event& e) {
   if (static_cast<answer>(e.token) == answer::in_doubt) abandon(e);
   if (e.cut) return;
   starve(e);
-  if (k.holders > 0 || e.at_ns - k.released_ns <= release_race_ns) return;
+  if (k.holders > 0 || e.at_ns - k.released_ns <= prompt_ns) return;
   k.suspicious = true;
   // An owner that is locked out itself is not re-entering.
   if (e.client == k.owner) k.regrants = 0;

@@ -4,20 +4,10 @@
 #include <cmath>
 
 #include "harness/base/invariant.hpp"
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/outcome.hpp"
 
 namespace lockmark::check {
-namespace {
-
-// A lottery lets a client miss this many turns once in 500 million times.
-constexpr std::int64_t most_missed_turns = 20;
-// The usual and the longest time for which a library sleeps between two tries.
-constexpr std::int64_t assumed_hidden_pause_ns = 250'000'000;
-constexpr std::int64_t longest_hidden_pause_ns = 3'000'000'000;
-// A starving client may make only one long attempt, so its time counts as denials.
-constexpr std::int64_t starving_ns_per_denial = 1'000'000'000;
-
-}  // namespace
 
 unserved_log::unserved_log(const shared_keys& keys, const shape& s)
     : shape_(s),
@@ -254,7 +244,6 @@ void unserved_log::forget(std::uint32_t key) {
 // The other losing streaks of the run show how often one loss follows another, which is often for
 // an unfair lock. Without any, that is assumed to happen one time in five.
 bool unserved_log::is_beyond_chance(const unserved_interval& of_client) const {
-  constexpr double false_alarms_per_run = 0.001;
   const bool is_counted = of_client.served_ns != 0;
   const auto streaks = static_cast<double>(losing_streaks_ - (is_counted ? 1 : 0));
   const auto losses = static_cast<double>(losses_ - (is_counted ? of_client.losses : 0));

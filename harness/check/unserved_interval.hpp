@@ -7,11 +7,6 @@ namespace lockmark::check {
 
 enum class unserved_scope : std::uint8_t { key, all, client };
 
-// A shorter wait for a free key may be a lost race or a hiccup, and is not recorded.
-inline constexpr std::int64_t prompt_ns = 100'000'000;
-// The number of intervals that are kept for each scope. They are the longest ones.
-inline constexpr std::int64_t most_unserved_intervals = 4096;
-
 // A time of 0 means that there was no such event.
 struct unserved_interval {
   unserved_scope scope = unserved_scope::key;
@@ -34,7 +29,7 @@ struct unserved_interval {
   std::uint64_t instances = 0;
 
   std::int64_t waited_ns = 0;   // the part in which a request waited for a free key
-  std::int64_t latency_ns = 0;  // of the latest release, on any key
+  std::int64_t latency_ns = 0;  // of recent releases, on any key
   std::int64_t requests = 0;
   std::int64_t denials = 0;  // attempts, one after the other, that were refused a free key
   // Of a client: attempts that failed while others got the key; 0 if chance explains them.

@@ -9,9 +9,6 @@
 namespace lockmark::run {
 namespace {
 
-// Errors that are closer together than this belong to one episode.
-constexpr std::int64_t episode_gap_ns = 1'500'000'000;
-
 std::int64_t time_in(const result& r, double at_s) {
   return r.window_start_ns + static_cast<std::int64_t>(at_s * 1e9);
 }
@@ -40,14 +37,14 @@ void add_unexcused(const result& r, const std::vector<excuse>& excuses,
                    std::span<const trouble> episode, trouble& sum) {
   const trouble& first = episode.front();
   const bool never_ends =
-      episode.back().until_ns + episode_gap_ns > r.window_start_ns + r.window_ns;
+      episode.back().until_ns + check::episode_gap_ns > r.window_start_ns + r.window_ns;
   for (const trouble& t : episode) {
     bool is_excused = false;
     bool is_recovering = false;
     for (const excuse& e : excuses) {
       if (is_mild(duration{e.delay_ns}, r.job) && has_calls_in_doubt(t)) continue;
       if (!concerns(e, t) || t.until_ns < e.from_ns) continue;
-      const std::int64_t due_ns = e.until_ns + reconnect_ns;
+      const std::int64_t due_ns = e.until_ns + check::reconnect_ns;
       is_excused |=
           earliest_call_ns(r, t) <= e.until_ns || earliest_call_ns(r, episode.back()) <= due_ns;
       is_recovering |= e.has_unknown_end();
@@ -68,7 +65,7 @@ trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
   trouble sum;
   for (auto first = all.begin(); first != all.end();) {
     auto last = std::adjacent_find(first, all.end(), [](const trouble& a, const trouble& b) {
-      return a.worker != b.worker || b.from_ns - a.until_ns > episode_gap_ns;
+      return a.worker != b.worker || b.from_ns - a.until_ns > check::episode_gap_ns;
     });
     if (last != all.end()) ++last;
     add_unexcused(r, excuses, {std::exchange(first, last), last}, sum);
@@ -117,7 +114,7 @@ trouble unexcused_trouble(const result& r) {
   if (excuses.empty()) return {.counts = r.totals.counts, .errors = r.totals.errors};
   trouble sum = unexcused_errors(r, excuses);
   // A holder learns only at its next call that a fault has taken its lock.
-  const std::int64_t unaware_ns = r.totals[series::hold].max_ns() + reconnect_ns;
+  const std::int64_t unaware_ns = r.totals[series::hold].max_ns() + check::reconnect_ns;
   for (const counter lost : {counter::release_not_owner, counter::renewals_lost}) {
     sum.counts[lost] = 0;
     for (const trouble& t : r.troubles) {
@@ -138,7 +135,7 @@ std::optional<double> undisturbed_success_rate(const result& r) {
   std::erase_if(excuses, [&r](const excuse& e) { return is_mild(duration{e.delay_ns}, r.job); });
   if (excuses.empty()) return r.attempts() > 0 ? std::optional(r.success_rate()) : std::nullopt;
   for (excuse& e : excuses) {
-    e.until_ns += r.progress.expiry_ns + r.job.longest_wait().count() + reconnect_ns;
+    e.until_ns += r.progress.expiry_ns + r.job.longest_wait().count() + check::reconnect_ns;
   }
   std::uint64_t granted = 0;
   std::uint64_t all = 0;

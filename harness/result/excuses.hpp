@@ -2,12 +2,10 @@
 // Unserved intervals, errors, lost locks and failed attempts count as far as no excuse covers them.
 #pragma once
 
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/result/result.hpp"
 
 namespace lockmark::run {
-
-// The time that clients get after a fault to notice that it is over, and to connect again.
-inline constexpr std::int64_t reconnect_ns = 3'000'000'000;
 
 struct excuse {
   std::int64_t from_ns = 0;

@@ -13,7 +13,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t max_progress_findings = 20;
 // For a server to notice that a connection has closed, or for a sweeper's next pass.
 constexpr duration cleanup_delay = 2s;
 // Longer than a hand-off, also for a client library that polls.
@@ -135,7 +134,7 @@ key_progress progress_rules::overdue(const check::suspect_key& k) const {
   // A leased lock that promises nothing, such as SETNX followed by EXPIRE, can lose its expiry.
   const bool unreliable_lease = run_.promises == safety::none && has_.has(feature::lease) &&
                                 !has_.has(feature::session_bound);
-  const bool follows_fault = first_fault_ <= from_ns(k.since_ns + reconnect_ns);
+  const bool follows_fault = first_fault_ <= from_ns(k.since_ns + check::reconnect_ns);
   if ((expiry_ == 0s || unreliable_lease) && (k.abandoned || follows_fault)) {
     return describe(k, progress_state::expected, "stuck_expected");
   }
@@ -185,7 +184,7 @@ void add_finding(progress_verdict& to, key_progress found) {
   const auto milder = [&](const key_progress& other) { return other.state < found.state; };
   const auto at = std::ranges::find_if(to.keys, milder);
   to.keys.insert(at, std::move(found));
-  if (to.keys.size() > max_progress_findings) to.keys.pop_back();
+  if (to.keys.size() > check::most_progress_findings) to.keys.pop_back();
 }
 
 progress_verdict judge_without_probe(const result& r, const lock_kind& lock, bool whole_history,

@@ -11,19 +11,9 @@
 namespace lockmark::run {
 namespace {
 
+using check::least_unserved_ns;
 using check::unserved_interval;
 using check::unserved_scope;
-
-// Shorter intervals happen on healthy systems, through garbage collection or a lost packet. This is
-// just below the default wait timeout, so one attempt that waits in vain for a free key is enough.
-constexpr std::int64_t least_unserved_ns = 900'000'000;
-// Intervals that end just when a lease expires are no accident, so their sum needs only this much.
-constexpr std::int64_t least_leaked_ns = 500'000'000;
-// Attempts that do not wait run no stopwatch. This many in a row count for the time between them.
-constexpr double least_denials = 3;
-// An acquire and a hand-off together take at most as long as this many releases.
-constexpr std::int64_t releases_per_handoff = 8;
-constexpr std::size_t most_unserved_findings = 20;
 
 // The median of the releases that worked. Those that failed have usually waited for a timeout.
 std::int64_t usual_release_ns(const result& r) {
@@ -59,14 +49,16 @@ class interval_judge {
     const std::int64_t rest_ns = i.length_ns() - excused_ns;
     const double denials = static_cast<double>(std::max(i.denials, i.losses)) *
                            static_cast<double>(rest_ns) / static_cast<double>(i.length_ns());
-    const std::int64_t shown_ns = denials >= least_denials ? rest_ns : i.waited_ns - excused_ns;
+    const std::int64_t shown_ns =
+        denials >= check::least_denials ? rest_ns : i.waited_ns - excused_ns;
     return shown_ns > usual_ns ? rest_ns : 0;
   }
 
   // The key was refused until the lease of its last hold expired, and no longer. A request that is
   // simply ignored looks the same if it waits for one lease, but then the next one does not wait.
   bool looks_leaked(const unserved_interval& i) const {
-    const bool was_contested = i.winner_waited || static_cast<double>(i.requests) > least_denials;
+    const bool was_contested =
+        i.winner_waited || static_cast<double>(i.requests) > check::least_denials;
     return may_be_leaked(i) && was_contested && i.served_ns != 0 && i.stray_ns == 0 &&
            i.served_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i) &&
            i.until_ns >= i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) &&
@@ -85,7 +77,7 @@ class interval_judge {
         votes -= remainder_ns(i, run_.job.lease.count() / 2) > 0 ? 1 : 0;
       }
     }
-    return votes > 0 && leaked_ns >= least_leaked_ns;
+    return votes > 0 && leaked_ns >= check::least_leaked_ns;
   }
 
   // Among many keys, each may be blocked for only one short wait. These timeouts count together.
@@ -96,9 +88,10 @@ class interval_judge {
     });
     std::int64_t sum_ns = 0;
     for (const unserved_interval& i : all) sum_ns += std::min(i.waited_ns, remainder_ns(i, 0));
-    const bool are_many = static_cast<double>(all.size()) >= least_denials;
-    all.resize(are_many && sum_ns > least_unserved_ns ? std::min(all.size(), most_unserved_findings)
-                                                      : 0);
+    const bool are_many = static_cast<double>(all.size()) >= check::least_denials;
+    all.resize(are_many && sum_ns > least_unserved_ns
+                   ? std::min(all.size(), check::most_progress_findings)
+                   : 0);
     return all;
   }
 
@@ -129,11 +122,11 @@ class interval_judge {
     // In an outage, the latest release is slow because of the outage.
     const std::int64_t release_ns = i.scope == unserved_scope::all ? 0 : i.latency_ns;
     return rules_.ordinary_delay().count() +
-           (releases_per_handoff * std::max(release_ns, usual_release_ns_));
+           (check::releases_per_handoff * std::max(release_ns, usual_release_ns_));
   }
 
   std::int64_t expiry_error_ns(const unserved_interval& i) const {
-    return std::min(run_.job.lease.count() / 10, least_leaked_ns) + ordinary_delay_ns(i);
+    return std::min(run_.job.lease.count() / 10, check::least_leaked_ns) + ordinary_delay_ns(i);
   }
 
   bool may_be_leaked(const unserved_interval& i) const {
@@ -164,13 +157,13 @@ class interval_judge {
       // Until its next grant, a key may be locked by a release that a server's fault undid, or by
       // an acquire that a fault held back.
       const bool may_be_undone = !e.participant && e.delay_ns == 0 && i.granted_ns <= e.until_ns;
-      e.until_ns += e.delay_ns > 0 ? e.delay_ns : reconnect_ns;
+      e.until_ns += e.delay_ns > 0 ? e.delay_ns : check::reconnect_ns;
       excuses_doubt |=
           fails_calls && i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
       const bool may_be_late = fails_calls && i.stray_ns >= e.from_ns && i.granted_ns <= e.until_ns;
       if (awaits_expiry && (may_be_undone || may_be_late)) e.until_ns += expiry_ns;
       if (e.delay_ns > 0 && !may_be_late) {
-        const std::int64_t handoff_ns = releases_per_handoff * e.delay_ns;
+        const std::int64_t handoff_ns = check::releases_per_handoff * e.delay_ns;
         e.until_ns = std::min(e.until_ns, std::max(e.from_ns, i.from_ns) + handoff_ns);
       }
       if (e.blocks_keys && (may_be_late || concerns(e, i))) to.push_back(e);
@@ -319,7 +312,7 @@ void judge_unserved(result& r, const progress_rules& rules) {
       verdict.longest_outage_ns = std::max(verdict.longest_outage_ns, in_window_ns);
       if (in_window_ns > 0 && judge.lasts_to_the_end(*i)) verdict.stopped_ns = end_ns - i->from_ns;
     }
-    if (verdict.unserved.size() == most_unserved_findings) continue;
+    if (verdict.unserved.size() == check::most_progress_findings) continue;
     const bool is_leak = i < others.begin();
     if (is_leak || judge.is_finding(*i, explained_by(verdict.unserved, *i))) {
       verdict.unserved.push_back(finding_of(r, *i, is_leak));
