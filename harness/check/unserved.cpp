@@ -68,7 +68,12 @@ void unserved_log::began(std::uint32_t seat, const event& e) {
 // A server that stalls while every client is releasing has no waiting request.
 void unserved_log::release_ended(std::uint32_t seat, const event& e) {
   const seat_state& s = seats_[seat];
-  latency_ns_ = e.at_ns - s.since_ns;
+  // One stall prolongs every release in progress, but not two that follow each other.
+  if (s.since_ns >= sampled_at_ns_) {
+    const std::int64_t took_ns = e.at_ns - s.since_ns;
+    latency_ns_ = std::min(took_ns, std::exchange(sampled_release_ns_, took_ns));
+    sampled_at_ns_ = e.at_ns;
+  }
   const std::int64_t from_ns = std::max(s.since_ns, all_.open.granted_ns);
   if (all_.open.requests == 0 && e.at_ns - from_ns > prompt_ns) {
     set_running(all_, true, from_ns, 1);

@@ -107,6 +107,8 @@ class unserved_log {
   std::int64_t wanted_keys_ = 0;
   std::int64_t asking_ = 0;
   std::int64_t latency_ns_ = 0;
+  std::int64_t sampled_release_ns_ = INT64_MAX;
+  std::int64_t sampled_at_ns_ = 0;
   std::int64_t forgotten_doubt_ns_ = 0;
   std::int64_t losing_streaks_ = 0;  // that ended with a grant
   std::int64_t losses_ = 0;          // in those streaks
