@@ -232,8 +232,9 @@ json data_of(const json& content, const row& r) {
   // The verdict line has the first stuck key.
   data["blocked_keys"] = excerpt(content, "/verdict/progress/keys", r.stuck() ? 1 : 0);
   for (const json& finding : excerpt(content, "/verdict/progress/unserved", 0)) {
-    if (r.progress_note && finding.at("text") == text_of(*r.progress_note)) continue;
-    data["blocked_keys"].push_back(finding);
+    const auto is_same = [&](const json& key) { return key.at("text") == finding.at("text"); };
+    if (std::ranges::none_of(data["blocked_keys"], is_same))
+      data["blocked_keys"].push_back(finding);
   }
   data["error_texts"] = excerpt(content, "/verdict/errors/texts", 0);
   data["errors_timed"] =

@@ -65,19 +65,18 @@ class interval_judge {
            remainder_ns(i, 0) > 0;
   }
 
-  // Leaks are named only if they explain most of the intervals that are about as long.
+  // If a lock refuses free keys for another reason, some intervals end with a lease by chance. So
+  // leaks are named only if they explain twice as much time as they leave unexplained.
   bool shows_leaks(const std::vector<unserved_interval>& all) const {
+    const bool forgets_grants = run_.job.key_count() > check::max_dense_keys;
     std::int64_t leaked_ns = 0;
-    std::int64_t votes = 0;
+    std::int64_t other_ns = 0;
     for (const unserved_interval& i : all) {
-      if (looks_leaked(i)) {
-        leaked_ns += remainder_ns(i, 0);
-        ++votes;
-      } else if (i.scope == unserved_scope::key && i.granted_ns != 0 && !may_be_leaked(i)) {
-        votes -= remainder_ns(i, run_.job.lease.count() / 2) > 0 ? 1 : 0;
-      }
+      if (i.scope != unserved_scope::key || (i.granted_ns == 0 && forgets_grants)) continue;
+      if (looks_leaked(i)) leaked_ns += remainder_ns(i, 0);
+      if (!may_be_leaked(i)) other_ns += remainder_ns(i, 0);
     }
-    return votes > 0 && leaked_ns >= check::least_leaked_ns;
+    return leaked_ns >= std::max(check::least_leaked_ns, 2 * other_ns);
   }
 
   // Among many keys, each may be blocked for only one short wait. These timeouts count together.

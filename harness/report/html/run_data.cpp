@@ -90,7 +90,9 @@ void add_verdict(const subject& s, json& data) {
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
   for (const json& finding : s.at({"verdict", "progress", "unserved"})) {
-    if (finding.at("text") != data["progress_note"]) data["blocked_keys"].push_back(finding);
+    const auto is_same = [&](const json& key) { return key.at("text") == finding.at("text"); };
+    if (std::ranges::none_of(data["blocked_keys"], is_same))
+      data["blocked_keys"].push_back(finding);
   }
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
   data["only_stale_tokens"] = r.only_stale_tokens;

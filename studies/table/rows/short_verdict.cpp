@@ -20,7 +20,8 @@ bool is_about_bound(const verdicts::obligation& o) {
 }
 
 auto finding_type(const verdicts::obligation& o) {
-  return std::tuple(o.of, o.is, o.of == verdicts::kind::advisory ? o.why.id : "");
+  const std::string cause = o.of == verdicts::kind::progress ? o.cause : "";
+  return std::tuple(o.of, o.is, cause, o.of == verdicts::kind::advisory ? o.why.id : "");
 }
 
 std::string finding_text(const verdicts::obligation& o, const sheet& to) {
