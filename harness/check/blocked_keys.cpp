@@ -83,7 +83,9 @@ void blocked_keys::ended(const event& e) {
   if (k.holders > 0 || e.at_ns - k.released_ns <= prompt_ns) return;
   k.suspicious = true;
   // An owner that is locked out itself is not re-entering.
-  if (e.client == k.owner) k.regrants = 0;
+  if (e.client != k.owner) return;
+  k.owner = nobody;
+  k.regrants = 0;
 }
 
 void blocked_keys::starve(const event& e) {

@@ -20,6 +20,7 @@ class progress_rules {
   duration ordinary_delay() const;
   // A fair lock may keep a key for a waiter that gave up, which is no leak.
   bool can_leak() const { return has_.has(feature::lease) && !has_.has(feature::fair); }
+  bool is_reentrant() const { return has_.has(feature::reentrant); }
 
   // The time by which every lease or session that can explain the blockage has expired.
   time_point due(const check::suspect_key& k) const;

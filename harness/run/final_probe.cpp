@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/async/scope.hpp"
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/result/progress_rules.hpp"
 
 namespace lockmark::run {
@@ -59,6 +60,7 @@ class final_probe {
   task<void> confirm_server_answers();
   bool is_blocked(const outcome<grant>& answer, const check::suspect_key& k) const;
   void record(const check::suspect_key& k, time_point refused_from, std::int64_t served_ns);
+  duration lateness(const check::suspect_key& k, time_point probed) const;
   void notice_stall();
   bool interrupted() const { return setup_.interrupts != nullptr && *setup_.interrupts > 0; }
 
@@ -192,7 +194,7 @@ void final_probe::record(const check::suspect_key& k, time_point refused_from,
   verdict_.probes.push_back({.has_many_clients = true,
                              .winner_waited = true,
                              .key = k.key,
-                             .from_ns = k.since_ns,
+                             .from_ns = std::max(k.since_ns, k.released_ns),
                              .until_ns = k.blocked_until_ns,
                              .granted_ns = k.granted_ns,
                              .released_ns = k.released_ns,
@@ -202,15 +204,24 @@ void final_probe::record(const check::suspect_key& k, time_point refused_from,
                              .waited_ns = waited_ns});
 }
 
+// The lease of a call in doubt starts when it reaches the server, which may be long after it
+// failed.
+duration final_probe::lateness(const check::suspect_key& k, time_point probed) const {
+  if (!k.abandoned || k.reentered || rules_.overdue(k).state != progress_state::stuck) return 0s;
+  return std::clamp<duration>(probed + rules_.expiry() - rules_.due(k), 0s,
+                              duration{check::latest_arrival_ns});
+}
+
 task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::suspect_key k) {
   const config::job& job = setup_.job;
   request r{k.key, client, job.lease, {}, job.command_timeout, job.read_share >= 1};
-  r.command_timeout = job.command_timeout;
-  time_point answered_at = loop_.now();
-  time_point refused_from = answered_at;
+  const time_point began = loop_.now();
+  time_point answered_at = began;
+  time_point refused_from = began;
   while (!interrupted()) {
     const time_point sent = loop_.now();
-    const time_point due = rules_.due(k);
+    time_point due = rules_.due(k);
+    if (sent >= due + max_probe_slice) due += lateness(k, began);
     const duration slice = sent < due ? due - sent : max_probe_slice;
     r.deadline = sent + std::clamp(slice, min_probe_slice, max_probe_slice) + latency_;
     const auto answer = co_await lock.acquire(r);
@@ -219,7 +230,10 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
     if (answer.done()) {
       const bool waited = now - sent > 2 * probe_retry_pause + latency_ && stalled_until_ < sent;
       if (waited) k.blocked_until_ns = to_ns(now);
-      if (auto leak = rules_.acquired(k)) add_finding(verdict_, std::move(*leak));
+      // Clients that the lock merely ignored may have timed out just one lease after a grant.
+      const bool saw_expiry = from_ns(k.blocked_until_ns) > began || rules_.is_reentrant();
+      if (auto leak = rules_.acquired(k); leak && saw_expiry)
+        add_finding(verdict_, std::move(*leak));
       record(k, refused_from, to_ns(now));
       r.deadline = now + job.command_timeout;
       // If this fails, the run's clean-up removes the lock.
@@ -236,7 +250,8 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
       if (now - answered_at > min_refused_for || rules_.due(k) > limit_) break;
     }
     refused_from = std::max(refused_from, stalled_until_);
-    if (sent >= due && now >= due + max_probe_slice && now - refused_from >= min_refused_for) {
+    if (sent >= due && now >= rules_.due(k) + lateness(k, began) + max_probe_slice &&
+        now - refused_from >= min_refused_for) {
       overdue_.push_back(k);
       record(k, refused_from, 0);
       co_return false;
