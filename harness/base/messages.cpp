@@ -480,8 +480,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "操作 {} 在一次运行中没有发起任何尝试"},
     sentence{"verdict_lost_locks", "{} of {} locks in one run were no longer held at their release",
              "一次运行中有 {}/{} 个锁在释放时已不再持有"},
-    sentence{"verdict_lost_renewals", "{} of {} renewals in one run found the lock no longer held",
-             "一次运行中有 {}/{} 次续期发现锁已不再持有"},
+    sentence{"verdict_lost_renewals", "{} of {} renewals in one run failed to extend the lock",
+             "一次运行中有 {}/{} 次续期未能延长锁"},
     sentence{"verdict_timeout_ignored",
              "the client does not keep its wait timeout (late grants in one run: {})",
              "客户端未遵守等待超时（一次运行中有 {} 次在超时后才获得锁）"},
@@ -495,9 +495,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "grants stopped {} s before the end of the run and did not resume",
              "运行结束前 {} 秒起不再授予锁，且未恢复"},
     sentence{"verdict_no_recovery",
-             "the lock did not recover from the fault before the run ended. Check that the client "
-             "reconnects, or run for longer",
-             "运行结束前锁未从故障中恢复。请检查客户端是否会重连，或延长运行时间"},
+             "the lock did not recover from the fault before the run ended. Run for more than a "
+             "lease after the fault, or check that the client reconnects",
+             "运行结束前锁未从故障中恢复。请在故障后再运行一个租期以上，或检查客户端是否会重连"},
     sentence{"verdict_gap", "no attempt was granted for {} s", "有 {} 秒没有任何尝试获得锁"},
     sentence{"verdict_saturated", "the lock could not keep up with the load", "锁跟不上负载"},
     sentence{"peak_below_one_client",

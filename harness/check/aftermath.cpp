@@ -200,6 +200,9 @@ std::vector<aftermath> find_aftermath(const std::vector<disruption>& disruptions
     }
     // Also if nobody asked for a key so soon.
     if (a.keys == 0) find_next(b, grants, keys, end_ns, a);
+    if (b.keys_of_their_own && b.is_lethal) {
+      for (const std::uint32_t key : b.held_keys) add_key(b, {no_grant, 0, key}, end_ns, a);
+    }
     if (a.keys_never > 0) a.recovery_ns.reset();
     invariant(a.blocked_ns <= a.recovery_ns.value_or(no_grant) || !a.unasked_keys.empty(),
               "no key is blocked after the recovery");

@@ -80,6 +80,7 @@ struct disruption {
   std::vector<std::uint32_t> held_keys{};   // by the clients that were hit
   bool keys_of_their_own = false;           // no client asks for another's key
   std::int64_t latency_ns = 0;              // that the job adds to an acquire
+  bool is_lethal = false;                   // to the clients that were hit
 };
 
 struct aftermath {
@@ -90,6 +91,7 @@ struct aftermath {
   // only wait for that. If it held none, it is the next grant of any key.
   // If each client has a key of its own, the others' keys count, as after a disruption of a server:
   // what the victim held concerns them only if the lock locks more than it was told to.
+  // The keys of a dead victim also count, and are left to the final probe.
   // After one of a server, answers already on their way still arrive; so it is the end of the
   // longest time that began before `settling_ns`, or the disruption itself, was over, and before
   // the next disruption that is not one with it, and in which a key was asked for and not granted.

@@ -18,6 +18,10 @@ bool was_hit(const faults::infliction& i, std::uint32_t client, const config::jo
   return client / job.clients % job.participants == *i.participant;
 }
 
+bool is_lethal(const faults::infliction& i) {
+  return i.participant && i.kind.starts_with("kill");
+}
+
 // The most that the fault adds to a call if it does nothing else, and otherwise zero.
 duration delay_of(const faults::fault_plan& plan, const config::job& job) {
   using enum faults::client_effect;
@@ -116,7 +120,6 @@ std::int64_t answerable_until(const std::vector<faults::infliction>& all, std::s
 void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
                    std::int64_t until_ns, fault_finding& f) {
   const std::int64_t at_ns = to_ns(i.began);
-  const bool is_lethal = i.participant && i.kind.starts_with("kill");
   const auto& grants = found.grant_stamps;
   const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
   std::int64_t last_ns = at_ns;
@@ -125,11 +128,11 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
   for (const check::grant_stamp& held : holds_at(at_ns, found)) {
     if (i.participant && !was_hit(i, held.client, job)) continue;
     const auto next = std::ranges::find(later, grants.end(), held.key, &check::grant_stamp::key);
-    if (next != grants.end() && (is_lethal || next->at_ns < until_ns)) {
+    if (next != grants.end() && (is_lethal(i) || next->at_ns < until_ns)) {
       ++f.keys;
       last_ns = std::max(last_ns, next->at_ns);
       was_regained |= next->client == held.client || was_hit(i, next->client, job);
-    } else if (is_lethal &&
+    } else if (is_lethal(i) &&
                std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0) {
       ++f.keys;
       ++f.keys_never;
@@ -173,6 +176,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     check::disruption& d = disruptions.emplace_back(check::disruption{
         to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0});
     d.keys_of_their_own = job.has_private_keys();
+    d.is_lethal = is_lethal(i);
     d.latency_ns = 4 * (job.rtt + job.rtt_jitter).count();
     held.emplace_back();
     if (!i.participant) continue;
@@ -196,9 +200,9 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.for_s = std::chrono::duration<double>(i.lasted).count();
     f.recovery_ns = after[n].recovery_ns;
     f.keys = after[n].keys;
-    f.keys_never = after[n].keys_never;
     if (hits_participants(plans.at(i.plan))) f.participant = i.participant;
     f.delay_ns = delay_of(plans.at(i.plan), job).count();
+    f.keys_never = is_mild(duration{f.delay_ns}, job) ? 0 : after[n].keys_never;
     f.is_harmless = is_harmless(plans.at(i.plan), job);
     if (!job.is_standby()) {
       f.blocked_ns = after[n].blocked_ns;

@@ -11,6 +11,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -84,18 +85,25 @@ reading recovery(const json& content) {
     return takeover ? reading{static_cast<double>(takeover->ns), takeover->censored} : reading{};
   }
   if (!content.contains("faults") || content.at("faults").empty()) return {};
+  const json& faults = content.at("faults");
+  reading slowest = recovery_of(faults.front());
+  if (!faults.front().contains("blocked_ns")) {
+    const double window_s = content.at("run").at("window_s");
+    if (slowest.censored)
+      slowest.value = 1e9 * (window_s - faults.front().at("at_s").get<double>());
+    return slowest;
+  }
   const auto rank = [](const json& f) {
-    if (!f.contains("blocked_ns")) return std::tuple(false, false, 0.0);
-    const json& took = f.at("recovery_ns");
-    return std::tuple(f.at("harmless") == false, took.is_null(),
-                      (took.is_null() ? f.at("blocked_ns") : took).get<double>());
+    return std::pair(f.at("harmless") == false, recovery_of(f).value);
   };
-  const json& fault = *std::ranges::max_element(content.at("faults"), {}, rank);
-  if (const json& took = fault.at("recovery_ns"); !took.is_null()) return {took.get<double>()};
-  if (fault.contains("blocked_ns")) return {fault.at("blocked_ns").get<double>(), true};
-  const double seen_s =
-      content.at("run").at("window_s").get<double>() - fault.at("at_s").get<double>();
-  return {.value = seen_s * 1e9, .censored = true};
+  const json& worst = *std::ranges::max_element(faults, {}, rank);
+  const auto is_open = [&worst](const json& f) {
+    return f.at("harmless") == worst.at("harmless") && recovery_of(f).censored;
+  };
+  if (std::ranges::none_of(faults, is_open)) return recovery_of(worst);
+  double blocked_ns = 0;
+  for (const json& f : faults) blocked_ns = std::max(blocked_ns, f.value("blocked_ns", 0.0));
+  return {blocked_ns, true};
 }
 
 constexpr std::array registry{
@@ -428,11 +436,19 @@ call_counts calls_of(const json& content) {
   return {failed, whole_count(errors.at("operations")) + failed - not_retried};
 }
 
+reading recovery_of(const json& fault) {
+  const json& took = fault.at("recovery_ns");
+  if (took.is_null()) return {fault.value("blocked_ns", 0.0), true};
+  const double ns = took.get<double>();
+  return {.value = ns, .is_upper_bound = ns - fault.value("blocked_ns", ns) > check::prompt_ns};
+}
+
 std::string cell_text(const figure& f, const reading& r, bool bound) {
   if (!r.value) return "-";
   switch (f.in) {
     case unit::time:
-      return time_text(time_value{std::llround(*r.value), r.censored, r.refused}, bound);
+      return time_text(time_value{std::llround(*r.value), r.censored, r.refused},
+                       bound || r.is_upper_bound);
     case unit::rate: return fmt::format("{}{}", bound ? ">= " : "", rate_text(*r.value));
     case unit::share:
     case unit::number:

@@ -24,9 +24,13 @@ struct reading {
   // The number of samples, if too few for the quantile: then it has no value.
   std::optional<std::int64_t> too_few{};
   bool refused = false;  // censored by attempts that were refused before their timeout
+  bool is_upper_bound = false;  // of a recovery for which no client was waiting
 
   bool operator==(const reading&) const = default;
 };
+
+// REQUIRES: an element of `faults` in a run.json.
+reading recovery_of(const nlohmann::ordered_json& fault);
 
 struct figure {
   std::string_view name;   // the name in --fail and in claims

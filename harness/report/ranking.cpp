@@ -160,8 +160,9 @@ bool refused_most(const row& r) {
 
 // Without an interval for each of the rows of a scenario there are no ranks.
 void rank_scenario(std::vector<row*> rows) {
-  std::erase_if(
-      rows, [](const row* r) { return !r->valid || r->is_bound(ranked_by(*r)) || goes_last(*r); });
+  std::erase_if(rows, [](const row* r) {
+    return !r->valid || r->may_be_better(ranked_by(*r)) || goes_last(*r);
+  });
   const auto interval_of = [](const row* r) { return r->interval_of(ranked_by(*r)); };
   if (std::ranges::any_of(rows, [&](const row* r) { return !interval_of(r); })) return;
   const auto best = [&](const row* r) {
@@ -185,7 +186,7 @@ std::vector<row> ranked(std::vector<row> rows) {
   const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
     return std::tuple(std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid,
-                      refused_most(r), r.is_bound(ranked_by(r)), r.valid ? slowness(r) : 0.0);
+                      refused_most(r), r.may_be_better(ranked_by(r)), r.valid ? slowness(r) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

@@ -85,6 +85,9 @@ struct row {
   reading& operator[](std::string_view name);
   std::uint64_t samples() const;
   bool is_bound(const figure& f) const { return bound && affected.includes(f); }
+  bool may_be_better(const figure& f) const {
+    return is_bound(f) || (*this)[f.name].is_upper_bound;
+  }
   // The value of the metric as tables show it. REQUIRES: a figure's name.
   std::string cell(std::string_view name) const;
   // The row has no run, and its reasons say why.

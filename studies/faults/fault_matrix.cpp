@@ -103,6 +103,7 @@ void add_run(fault_cell& cell, const json& content) {
   const json& recovery = last.at("recovery_ns");
   cell.recoveries_ns.push_back(recovery.is_null() ? std::nullopt
                                                   : std::optional(whole_number(recovery)));
+  cell.has_upper_bounds |= recovery_of(last).is_upper_bound;
   cell.theory = theory_of(last.at("predicted"));
   if (last.at("agrees") == true) ++cell.agreeing;
   if (!cell.theory.empty() && last.at("agrees").is_null()) ++cell.not_observed;

@@ -36,6 +36,7 @@ struct fault_cell {
   bool fenced = false;               // the lock has fencing tokens for that
   // After the last fault of each run; nothing if no grant followed.
   std::vector<std::optional<std::int64_t>> recoveries_ns;
+  bool has_upper_bounds = false;  // among recoveries_ns
   std::string theory;          // "1.5 s: the rest of the lease of 2 s"; empty: none
   std::uint64_t agreeing = 0;  // of recoveries_ns, those that agree with it
   // Of recoveries_ns, those that would have come after the end of their run; the rest disagree.

@@ -37,7 +37,7 @@ std::string next_grant_text(const fault_cell& c) {
   if (recovery.empty()) return "";
   if (recovery == "never") return "no grant after the fault";
   return fmt::format("next grant {}{} after the fault",
-                     c.recoveries_ns.size() > 1 ? "at most " : "", recovery);
+                     c.recoveries_ns.size() > 1 && !c.has_upper_bounds ? "at most " : "", recovery);
 }
 
 tone shade_of(const fault_cell& c) {
@@ -267,7 +267,7 @@ std::string recovery_text(const fault_cell& c) {
     if (!r) return "never";
     longest_ns = std::max(longest_ns, *r);
   }
-  return duration_text(longest_ns);
+  return (c.has_upper_bounds ? "<= " : "") + duration_text(longest_ns);
 }
 
 std::string verdict_text(const fault_cell& cell) {

@@ -145,7 +145,8 @@ def recovery_bounds(record, fault):
         return fault.end if is_busy and not is_late else fault.start, latest
     keys = [h.key for holds in record.holds.values() for h in holds
             if record.participant[h.client] == fault.participant and h.start <= fault.start <= h.end]
-    if not keys or record.job.get("keys") in ("own", "unique"):
+    is_private = record.job.get("keys") in ("own", "unique")
+    if not keys or is_private and fault.action != "kill":
         return fault.start, math.inf
     back = max(next_grant([c for c in calls if c.key == key], fault.start) for key in keys)
     awaited = {c.key for c in calls if c.ending == "died"} if fault.action == "kill" else set()

@@ -58,7 +58,7 @@ metric_change change_of(const row_pair& rows, const figure& f) {
   };
   if (!rows.a->valid || !rows.b->valid) {
     change.kind = change_kind::invalid;
-  } else if (a.censored || b.censored || rows.a->is_bound(f) || rows.b->is_bound(f)) {
+  } else if (a.censored || b.censored || rows.a->may_be_better(f) || rows.b->may_be_better(f)) {
     change.kind = change_kind::bound;
   } else if (!range_a || !range_b || has_one_run(*rows.a) || has_one_run(*rows.b)) {
     change.kind = change_kind::no_range;

@@ -80,9 +80,10 @@ const row* unresolved_rival(const row_refs& sorted, const figure& f) {
   const double ratio =
       coordinate(sorted[0], f.name).value_or(1) / coordinate(sorted[1], f.name).value_or(1);
   const bool is_close = std::max(ratio, 1 / ratio) < close_ratio;
-  const std::array doubts{is_close, sorted[1]->is_bound(f), !sorted[0]->interval_of(f)};
+  const std::array doubts{is_close, sorted[1]->may_be_better(f), !sorted[0]->interval_of(f)};
   if (std::ranges::count(doubts, true) >= 2) return sorted[1];
-  const auto found = std::ranges::find_if(sorted, [&f](const row* r) { return r->is_bound(f); });
+  const auto found =
+      std::ranges::find_if(sorted, [&f](const row* r) { return r->may_be_better(f); });
   return found == sorted.begin() || found == sorted.end() ? nullptr : *found;
 }
 
@@ -309,8 +310,9 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
                          : text_of({"table_level", {name(best), value, names(level)}}, in_);
   // A bound does not show that its lock is slower.
   row_refs bounds(sorted.begin() + 1, sorted.end());
-  std::erase_if(bounds,
-                [&](const row* r) { return !r->is_bound(f) || std::ranges::count(level, r) > 0; });
+  std::erase_if(bounds, [&](const row* r) {
+    return !r->may_be_better(f) || std::ranges::count(level, r) > 0;
+  });
   return bounds.empty() ? text : text_of({"table_may_be_faster", {text, names(bounds)}}, in_);
 }
 
