@@ -105,13 +105,14 @@ TEST_F(busy_clients, have_an_outage_between_stages_only_if_they_were_refused) {
   r.found.longest_gap_ns = 5'000'000'000;
   r.totals.counts[counter::refused_busy] = 10;
   EXPECT_NE(advice(), "bottleneck_stall");
-  r.found.suspects.push_back({.blocked_until_ns = 3'000'000'000});
+  r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 5'000'000'000});
   EXPECT_EQ(advice(), "bottleneck_stall");
 }
 
 TEST_F(busy_clients, do_not_blame_a_server_that_kept_replying) {
   r.window_ns = 10'000'000'000;
   r.found.longest_gap_ns = 5'000'000'000;
+  r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 5'000'000'000});
   r.totals.counts[counter::refused_deadline] = 10;
   r.totals.failed_service.times.record(100'000'000, false, 9);
   EXPECT_EQ(advice(), "bottleneck_no_grant");

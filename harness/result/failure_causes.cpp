@@ -7,6 +7,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/external_session.hpp"
+#include "harness/result/excuses.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"
 
@@ -17,13 +18,6 @@ constexpr std::uint64_t fewest_errors = 3;
 
 std::uint64_t failed_calls(const tally& n) {
   return n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
-}
-
-// A fault that pauses a holder prolongs its hold.
-std::int64_t longest_ordinary_hold_ns(const result& r) {
-  const stats::histogram& holds = r.totals[series::hold];
-  if (!has_harmful_faults(r.job)) return holds.max_ns();
-  return std::min(holds.max_ns(), 10 * holds.value_at_quantile(0.5));
 }
 
 // "instance 0 client 3", or "5 clients".
@@ -53,16 +47,17 @@ std::string pool_hint(const result& r) {
                      r.job.clients_in_all(), use->end);
 }
 
-// A stage may have no arrivals, and a hold from the warm-up is not among the measured ones.
-bool job_explains_gap(const result& r, double stall_ns) {
-  constexpr std::int64_t well_into_gap_ns = 1'000'000'000;
-  const auto was_refused_in_gap = [&r](const check::suspect_key& k) {
-    return k.blocked_until_ns > r.found.gap_began_ns + well_into_gap_ns;
-  };
-  if (2 * static_cast<double>(r.found.idle_while_wanted_ns) >= stall_ns) return false;
-  if (std::ranges::any_of(r.found.suspects, was_refused_in_gap)) return false;
-  const bool was_held = r.job.key_count() == 1 && 10 * r.found.held_ns >= 9 * r.window_ns;
-  return !r.job.stages.empty() || (was_held && r.totals.counts[counter::granted] == 0);
+// The part of the longest gap in which the lock owed a grant, or a fault blocked it.
+std::int64_t unserved_in_gap_ns(const result& r) {
+  const findings& found = r.found;
+  if (found.coverage.is_partial() || r.how == ending::server_lost) return found.longest_gap_ns;
+  std::vector<excuse> spans = fault_excuses(r);
+  std::erase_if(spans, [&r](const excuse& e) { return is_mild(duration{e.delay_ns}, r.job); });
+  for (const check::unserved_interval& i : found.intervals) {
+    if (i.scope == check::unserved_scope::all) spans.push_back({i.from_ns, i.until_ns});
+  }
+  for (const trouble& t : r.troubles) spans.push_back({t.from_ns, t.until_ns});
+  return covered_ns(spans, found.gap_began_ns, found.gap_began_ns + found.longest_gap_ns);
 }
 
 // A built-in lock times out only after a reply, so a stall would have failed or prolonged a call.
@@ -132,7 +127,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   constexpr double notable_share = 0.25;
   const tally& n = r.totals.counts;
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
-  const double stall_ns = gap_ns - static_cast<double>(longest_ordinary_hold_ns(r));
+  const auto stall_ns = static_cast<double>(unserved_in_gap_ns(r));
   if (stall_ns < shortest_outage_ns || r.job.is_standby()) return std::nullopt;
   const auto outage = [gap_ns](const char* id) {
     return bottleneck{"outage", {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}};
@@ -146,8 +141,6 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   const bool is_long = 10 * gap_ns >= static_cast<double>(r.window_ns) || gap_ns >= 1e9;
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
     return outage(no_reply);
-
-  if (job_explains_gap(r, stall_ns)) return std::nullopt;
 
   const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
                               std::max(1.0, static_cast<double>(n[counter::granted]));

@@ -9,14 +9,6 @@ double most_grants_per_s(const service_time& s) {
   return 1 / s.mean_s;
 }
 
-double most_grants_per_s(const service_time& s, double clients, double think_s, double acquire_s) {
-  return std::min(clients / (think_s + s.mean_s + acquire_s), most_grants_per_s(s));
-}
-
-double knee_clients(const service_time& s, double think_s, double acquire_s) {
-  return (think_s + s.mean_s + acquire_s) / s.mean_s;
-}
-
 double waiting::quantile_s(double q) const {
   // A share of 1 - utilisation does not wait at all.
   if (q <= 1 - utilisation || utilisation <= 0) return 0;

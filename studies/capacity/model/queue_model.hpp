@@ -19,12 +19,6 @@ struct service_time {
 // Grants per second of one key under constant demand.
 double most_grants_per_s(const service_time& s);
 
-// Grants per second of `clients` clients that each think, acquire without contention and hold.
-double most_grants_per_s(const service_time& s, double clients, double think_s, double acquire_s);
-
-// The number of clients above which more clients only wait longer.
-double knee_clients(const service_time& s, double think_s, double acquire_s);
-
 struct waiting {
   double utilisation = 0;  // 0 to 1
   double mean_s = 0;       // of the wait for the lock, without hold

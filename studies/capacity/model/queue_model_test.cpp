@@ -43,9 +43,6 @@ double quantile(std::vector<double> values, double q) {
 
 TEST(queue_model, knows_the_bounds_of_one_lock) {
   EXPECT_DOUBLE_EQ(most_grants_per_s(constant), 200);
-  EXPECT_NEAR(most_grants_per_s(constant, 2, 0.090, 0.005), 20, 0.1);
-  EXPECT_DOUBLE_EQ(most_grants_per_s(constant, 1000, 0.090, 0.005), 200);
-  EXPECT_DOUBLE_EQ(knee_clients(constant, 0.090, 0.005), 20);
 }
 
 TEST(queue_model, predicts_mean_waits) {
