@@ -219,7 +219,13 @@ bool study::measure_basics() {
   lone.instances = 1;
   lone.clients = 1;
   lone.participants = 0;
-  const observation alone = run(lone, "one client");
+  observation alone = run(lone, "one client");
+  if (alone.granted_per_s <= 0 && apart_.granted_per_s > 0 && apart_.granted_share < 1) {
+    // The lock ignores some requests, and one of them can fill a short run.
+    lone.stop_duration = settings_.cell;
+    lone.wait = std::min(lone.wait, calibration_length() / 2);
+    alone = run(lone, "one client, with a shorter timeout");
+  }
   found_.search.conclusion = find_hopeless(alone);
   if (found_.search.conclusion) {
     found_.search.run = alone.run;
