@@ -92,8 +92,13 @@ bool is_broken_by_stalls(const threshold& limit, const report::figure& f, double
   // A stall delays one attempt of each client, which may be too few to reach a percentile.
   const double delayed = stalls * number_in_run(content, {"run", "instances"}) *
                          number_in_run(content, {"run", "clients_per_instance"});
-  const bool is_reached =
-      f.name == "max" || (f.q > 0 && delayed >= (1 - f.q) * number_in_run(content, {"samples"}));
+  const double samples = number_in_run(content, {"samples"});
+  if (f.name == "success_rate") {
+    const bool outlast_waits = 2e9 * sum_s > number_in_run(content, {"run", "wait_ns"});
+    return outlast_waits && !limit.is_broken_by(std::min(1.0, value + (delayed / samples)));
+  }
+  const bool is_reached = f.name == "max" || f.name == "recovery" || f.name == "worst_p99" ||
+                          (f.q > 0 && delayed >= (1 - f.q) * samples);
   const bool is_usual =
       limit.is_broken_by(number_in_run(content, {"quantiles", "response", "of_grants", "p50_ns"}));
   return is_reached && !is_usual && !limit.is_broken_by(value - (1e9 * sum_s));
