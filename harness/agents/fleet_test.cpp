@@ -98,5 +98,25 @@ TEST(overloaded_agent, reports_how_much_of_its_own_keys_it_has_checked) {
   EXPECT_DOUBLE_EQ(all.coverage.key_time_share, 0.75);
 }
 
+TEST(findings_codec, moves_the_times_of_an_interval_to_our_clock_but_not_its_lengths) {
+  run::local_findings theirs;
+  theirs.found.intervals.push_back({.scope = check::unserved_scope::client,
+                                    .key = 1,
+                                    .client = 1,
+                                    .from_ns = 10,
+                                    .until_ns = 30,
+                                    .waited_ns = 15,
+                                    .denials = 3});
+  theirs.found.grants_by_client.resize(2);
+  wire::Findings sent;
+  write_findings(theirs, sent);
+  const auto ours = read_findings(sent, 2, 2, [](std::int64_t ns) { return ns + 100; });
+  const check::unserved_interval& i = ours.found.intervals.at(0);
+  EXPECT_EQ(std::tuple(i.scope, i.key, i.client),
+            std::tuple(check::unserved_scope::client, 1U, 1U));
+  EXPECT_EQ(std::tuple(i.from_ns, i.until_ns, i.served_ns), std::tuple(110, 130, 0));
+  EXPECT_EQ(std::tuple(i.waited_ns, i.denials), std::tuple(15, 3));
+}
+
 }  // namespace
 }  // namespace lockmark::agents

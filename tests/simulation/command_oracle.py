@@ -87,6 +87,9 @@ def check_gate(played):
 
 def check_capacity(played):
     lock, study = played.case.locks[LOCK], played.saved("capacity.json")
+    if study is None:
+        yield f"capacity: {played.conclusion['headline']}"
+        return
     most = 1 / (2 * lock["service"])  # an acquire and a release
     verdict, can = study["answer"]["verdict"], played.case.limit[1] < most
     right = ("NO", "UNKNOWN") if lock["defect"] else ("YES",) if can else ("NO",)

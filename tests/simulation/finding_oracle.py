@@ -136,7 +136,8 @@ def expected_findings(record):
     # Errors that begin with a fault and end are a slow recovery, which leaves the run valid.
     is_recovery = record.defect.get("end", 0) < record.window and not unexcused(own_errors[:1], 6)
     plain_errors = unexcused(own_errors, 0)
-    lost = [c for c in record.calls if c.ending == "not owner" and c.sent > 0]
+    lost = [c for c in record.calls if c.sent > 0 and (
+        c.ending == "not owner" or c.operation == "renew" and c.ending == "doubt")]
     overlaps = record.overlaps()
     long_timeouts = [] if failed or record.is_delayed else [
         t for t in timeouts_on_free_keys(record) if t > 0.15 + record.pause + 12 * record.rtt]
@@ -208,7 +209,9 @@ def check_names(record, run):
                   and f["client"] in (None, r.client)]
         if any(r.granted and f["from_s"] + 1e-6 < r.end < f["until_s"] - 1e-6 for r in inside):
             yield f"false statement: there was a grant, but {f['text']}"
-        if not any(r.start <= f["until_s"] and r.end >= f["from_s"] - 1e-6 for r in inside):
+        asked = [(r.start, r.end) for r in inside] + [
+            (c.sent, c.returned) for c in record.probe_calls if c.key == f["key"]]
+        if not any(start <= f["until_s"] and end >= f["from_s"] - 1e-6 for start, end in asked):
             yield f"false statement: nobody asked, but {f['text']}"
     leaked = {c.key for c in record.calls if c.operation == "release" and c.was_wronged}
     for f in named + run["verdict"]["progress"]["keys"]:

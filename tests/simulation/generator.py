@@ -101,6 +101,8 @@ def draw_job(draw):
         job["retry"] = job["retry"].replace("none", "fixed(20ms)")  # it would spin
     if "(" in job["keys"] and draw.random() < 0.2:
         job["operations"] = {"one": {"weight": 4}, "two": {"weight": 1, "keys_per_attempt": 2}}
+        if job.get("renew") and job["wait"] in ("2s", "5s"):
+            job["lease"] = "30s"  # a client cannot renew its first key while it waits for the next
     if "backlog" in load:
         job["hold"] = "100ms"  # more than the clients can deliver
     if "burst" not in load:

@@ -105,7 +105,8 @@ class Record:
         self.rtt += 0.042 * self.is_delayed
         self.harmful = [f for f in self.faults if f.action != "delay"
                         and not (f.action == "stall" and f.participant is None)]
-        retry = case.job.get("retry", "20ms") if case.locks[self.lock]["order"] == "poll" else ""
+        polls = case.locks[self.lock]["order"] == "poll" or case.locks[self.lock]["quota"]
+        retry = case.job.get("retry", "20ms") if polls else ""
         self.pause = max(map(int, re.findall(r"(\d+)ms", retry)), default=0) / 1000
         load = case.job.get("load", {})
         # An open loop may have had more arrivals than it could start. This is an upper bound.

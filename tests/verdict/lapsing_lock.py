@@ -1,5 +1,6 @@
 """A Redis lock that stops serving some requests during the load: --set options.lapse=NAME."""
 import itertools
+import os
 import socket
 import threading
 import time
@@ -49,6 +50,8 @@ class LapsingLock(lockmark.Adapter):
         return True
 
     def release(self, handle, call):
+        if self.lapse == "exit":
+            os._exit(7)
         if self.is_lapsing("leak", 60) and call.name[-2:] in self.to_leak:
             self.to_leak.remove(call.name[-2:])
             return True

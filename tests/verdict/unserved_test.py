@@ -51,13 +51,19 @@ class Unserved(Case):
         self.assertEqual(done.returncode, 3, done.text)
         self.assertIn("connection is closed", done.text)
 
+    def test_an_adapter_that_exits_in_the_lock_probe_is_an_error(self):
+        done = self.call("run", "contended", *CLIENT, "--set", "options.lapse=exit")
+        self.assertEqual(done.returncode, 2, done.text)
+        self.assertIn("status 7", done.text)
+
     def test_the_grant_of_another_key_is_no_recovery(self):
         (self.path / "job.yaml").write_text(
             "{load: {instances: 4}, participants: 4, keys: uniform(1000), hold: 1s, floor: 0s,"
             " stop: {duration: 3s}, faults: [{do: kill, who: holder, at: 1500ms}]}")
-        done, _ = self.run_unstalled("job.yaml", "--on", "local:redis", "--lock", "redis/setnx",
-                                     "--require", "recovery<1s")
-        self.assertEqual(done.returncode, 1, done.text)
+        for keys in ("uniform(1000)", "own"):
+            done, _ = self.run_unstalled("job.yaml", "--on", "local:redis", "--lock", "redis/setnx",
+                                         "--keys", keys, "--require", "recovery<1s")
+            self.assertEqual(done.returncode, 1, done.text)
 
     def test_a_failover_after_the_load_is_undecided(self):
         done = self.call("faults", "replica_promoted", "--on", "local:postgres-replicated",
