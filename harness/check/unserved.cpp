@@ -137,9 +137,11 @@ void unserved_log::granted(const seat_state& s, const event& e) {
   if (is_sole && s.since_ns > k.doubt_until_ns) k.doubt_from_ns = k.doubt_until_ns = 0;
 }
 
-// The grant `e`, but in the name of the key's other user if it has exactly one.
+// The grant `e`, but in the name of the key's only other user, or of the first one to ask.
 event unserved_log::waiter_at(const key_state& k, event e) const {
   const auto other = k.seats ^ static_cast<std::uint32_t>(seat_of(e, shape_.steps));
+  const seat_state& first = seats_[k.last_lone_seat];
+  if (first.key == &k && first.now == step::asking) e.client = k.last_lone_seat / shape_.steps;
   if (k.users == 2) e.client = other / shape_.steps;
   return e;
 }
@@ -153,6 +155,8 @@ void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
   to == step::idle ? --k.users : ++k[to];
   if (s.now == step::idle || to == step::idle) k.seats ^= seat;
   asking_ += (to == step::asking ? 1 : 0) - (s.now == step::asking ? 1 : 0);
+  if (to == step::asking && k[to] == 3) k.crowded_ns = at_ns;
+  if (k.users == 1) k.last_lone_seat = k.seats;
   s.now = to;
   update_watches(k, at_ns);
 }
@@ -200,8 +204,9 @@ void unserved_log::note_doubt(key_state& k, std::int64_t from_ns, std::int64_t u
 // The request of this event was still not served.
 void unserved_log::extend(watch& w, key_state& k, const event& e) const {
   unserved_interval& i = w.open;
+  const bool is_crowded = k[step::asking] > 2 && e.at_ns - k.crowded_ns > prompt_ns;
   i.has_many_clients =
-      i.has_many_clients || k[step::asking] > 2 || (i.length_ns() > 0 && i.client != e.client);
+      i.has_many_clients || is_crowded || (i.length_ns() > 0 && i.client != e.client);
   // An instance can explain the failures on several keys only if it used them all.
   const bool is_same_key = i.length_ns() == 0 || i.key == e.key;
   i.instances = is_same_key ? i.instances | k.instances : i.instances & k.instances;

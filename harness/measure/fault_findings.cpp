@@ -209,6 +209,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
       f.unasked_keys = after[n].unasked_keys;
     } else {
       find_takeover(i, found, job, answerable_until(inflicted, n, plans.at(i.plan), end_ns), f);
+      f.blocked_ns = f.recovery_ns.value_or(0);
     }
     f.violations = after[n].violations;
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
