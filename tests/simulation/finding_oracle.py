@@ -132,7 +132,7 @@ def expected_findings(record):
 
     failed = [c for c in record.calls if c.ending in ("doubt", "unavailable")]
     own_errors = [c for c in failed if c.was_wronged
-                  and record.defect.get("kind") in ("error", "hang", "no_reconnect")]
+                  and record.defect.get("kind") in ("error", "unavailable", "hang", "no_reconnect")]
     # Errors that begin with a fault and end are a slow recovery, which leaves the run valid.
     is_recovery = record.defect.get("end", 0) < record.window and not unexcused(own_errors[:1], 6)
     plain_errors = unexcused(own_errors, 0)
@@ -196,7 +196,8 @@ def is_true_without_a_defect(record, run):
 
 def imitates_a_leak(record, key):
     """Whether by chance the key refused request after request, for just one lease."""
-    return any(abs(after.start - before.start - record.lease) < 0.25 * record.lease and sum(
+    return not (record.struck("hang") or record.struck("unavailable")) and any(
+        abs(after.start - before.start - record.lease) < 0.25 * record.lease and sum(
         r.was_wronged for r in record.requests_for[key].during(before.end, after.start)) > 2
         for before, after in itertools.pairwise(record.holds_of[key].items))
 

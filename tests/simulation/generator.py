@@ -6,6 +6,7 @@ strikes a share (`rate`) of the calls in its scope between its start and its end
 
   refuse        an acquire is not granted, even if the key is free
   error         an acquire fails
+  unavailable   an acquire reaches no server
   hang          calls get their replies only when the defect ends
   leak, stuck   a release is confirmed, but the key stays locked for its lease, or for good
   lose          the lock is gone at its release
@@ -119,6 +120,7 @@ def draw_harmless_fault(draw):
         {"do": "delay", "who": "servers", "by": "100us", "at": "100ms", "for": "1m"},
         {"do": "delay", "who": "servers", "by": "21ms", "at": ms(at / 4), "for": "1m"},
         {"do": "stall", "who": "servers", "at": "500ms", "for": "50ms", "every": "3s"},
+        {"do": "jump_clock", "who": "servers", "by": "1ms", "at": ms(at / 4)},
         {"do": "stall", "who": "servers", "at": ms(at), "for": "5ms"}])
 
 
@@ -164,7 +166,34 @@ def timed_case(draw, seed):
     return case
 
 
+def recovery_case(draw, seed):
+    """A fault whose effect is late, partial or nil, or an outage that lasts for just one lease."""
+    job = {"load": {"instances": 3, "clients": 1, "think": "exponential(20ms)"}, "participants": 3,
+           "keys": draw.choice(["one", "one", "unique", "uniform(20)", "uniform(1000)"]),
+           "hold": draw.choice(["10ms", "300ms", "1500ms"]), "wait": draw.choice(["1s", "10s"]),
+           "lease": "5s", "warmup": "0s", "seed": seed, "give_up_after": "30s",
+           "stop": {"duration": f"{LENGTH}s"}}
+    lock = draw_lock(draw)
+    case = Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock})
+    if seed % 8 == 1:
+        job.update(keys=draw.choice(["one", "own"]), hold="2ms", wait="5s", lease="2s")
+        lock["defect"] = {**draw_defect(draw, ("hang", "unavailable")), "scope": "all", "rate": 1,
+                          "start": 3, "end": 5}
+        return case
+    action, who, lock["shards"] = draw.choice([
+        ("pause", "participant 1", 1), ("kill", "participant 1", 1), ("cut", "servers", 1),
+        ("cut", "servers", 3), ("pause", "servers", 3)])
+    job["faults"] = [{"do": action, "who": who, "at": ms(draw.uniform(1, 2))}]
+    if action != "kill":
+        job["faults"][0]["for"] = "3s"
+    case.limit = ("recovery", 1)
+    case.arguments += ["--require", LIMITS["recovery"]]
+    return case
+
+
 def run_case(draw, seed):
+    if seed % 25 in (10, 21):
+        return recovery_case(draw, seed)
     if seed % 25 == 24:
         return timed_case(draw, seed)
     job, lock = draw_job(draw), draw_lock(draw)

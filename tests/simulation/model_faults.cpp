@@ -40,8 +40,9 @@ class model_target final : public faults::targets {
     co_await l.sleep_for(600ms);
     server_.set_link(link_, faults::link_mode::pass);
   }
-  // model_faults::check() refuses these two.
+  // The generator draws only jumps that are too small to matter.
   task<void> set_clocks(loop&, duration) override { co_return; }
+  // model_faults::check() refuses this.
   task<void> shell(loop&, std::string) override { co_return; }
 
  private:
@@ -53,7 +54,7 @@ class model_target final : public faults::targets {
 }  // namespace
 
 void model_faults::check(const faults::fault_plan& plan) const {
-  if (!plan.on.empty() || plan.what->name == "run" || plan.what->name == "jump_clock") {
+  if (!plan.on.empty() || plan.what->name == "run") {
     throw usage_error("the model cannot inject {}", name_of(plan));
   }
 }
@@ -63,7 +64,7 @@ task<faults::active_fault> model_faults::begin(loop& l, faults::fault_plan plan)
   if (hits_participants(plan)) {
     const time_point until = l.now() + 500ms;
     while (!pool_.holder() && l.now() < until) co_await l.sleep_for(1ms);
-    hit.participant = pool_.holder().value_or(0);
+    hit.participant = plan.who == "holder" ? pool_.holder().value_or(0) : 0;
   }
   hit.began = l.now();
   model_target target(server_, pool_, hit.participant);

@@ -12,6 +12,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       service_(seconds_in(settings.at("service"))),
       order_(settings.at("order")),
       quota_(settings.at("quota")),
+      shards_(settings.value("shards", 1)),
       defect_(settings.at("defect")),
       defect_kind_(defect_.is_null() ? "" : defect_.at("kind")),
       random_(seed, 1),
@@ -35,7 +36,8 @@ call& model_server::send(call next) {
 }
 
 bool model_server::link_is(const call& c, link_mode mode) {
-  return links_[c.participant].mode == mode || links_[everyone].mode == mode;
+  return links_[c.participant].mode == mode ||
+         (links_[everyone].mode == mode && c.asked.key % shards_ == 0);
 }
 
 void model_server::travel(call& c, std::function<void()> arrive) {
@@ -110,6 +112,7 @@ void model_server::execute(call& c) {
 
 void model_server::acquire(call& c) {
   if (strikes("error", c)) return reply(c, doubt::connection_lost);
+  if (strikes("unavailable", c)) return reply(c, refusal::unavailable);
   if (exceeds_quota()) {
     c.was_wronged = true;
     return reply(c, refusal::busy);

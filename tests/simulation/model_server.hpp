@@ -84,7 +84,8 @@ class model_server {
   const duration rtt_;
   const duration service_;
   const std::string order_;
-  const double quota_;  // acquires per second; 0: none
+  const double quota_;          // acquires per second; 0: none
+  const std::uint32_t shards_;  // a fault of the server hits only the first
   const json defect_;
   const std::string defect_kind_;
   stats::random_source random_;

@@ -2,6 +2,8 @@
 import itertools
 import math
 
+from record import total, without
+
 # A histogram has three significant digits.
 PRECISION = 0.002
 # A killed participant loses the counts of its last interval.
@@ -118,14 +120,44 @@ def check_rates(record, run):
         yield from outside("max", seconds(longest),
                            max(a.end - a.start for a in waits if a.start < record.window), math.inf)
     # A client that sleeps between tries may be paused or killed before it ends its attempt.
-    asleep = total_stall(record) + sum(f.end - f.start + 0.2 for f in record.faults)
+    asleep = sum(end - start + 0.2 for *_, start, end in record.stalls + record.faults)
     yield from outside("longest wait", seconds(run["fairness"]["longest_wait_ns"]),
                        max((a.end - a.start for a in waits if a.start < record.window), default=0),
                        max(a.end - a.start for a in waits) + asleep)
 
 
+def waits_without_holder(record, fault):
+    """The periods after the fault in which a request waited for a key without a healthy holder."""
+    for r in (r for r in record.requests if r.end > fault.start):
+        taken = [(h.start, h.end) for h in record.holds_of[r.key].during(r.start, r.end)
+                 if record.participant[h.client] != fault.participant]
+        for span in without([(max(r.start, fault.start), r.end)], taken):
+            yield r, span
+
+
 def recovery_bounds(record, fault):
     """The lock was certainly blocked until the first time, and had recovered by the second."""
+    earliest, latest = first_grants(record, fault)
+    for r, (start, end) in waits_without_holder(record, fault):
+        if end - start > 0.8 and end > latest:
+            latest = math.inf
+        is_victim = record.participant[r.client] == fault.participant
+        taken = [(h.start, h.end) for h in record.holds_of[r.key].during(start, end)]
+        if start < fault.end and r.ending != "doubt" and not (is_victim or r.was_wronged) and total(
+                without([(start, end)], record.stalls + taken)) > 1.5:
+            earliest = max(earliest, end)
+    for c in record.calls:
+        if c.ending in ("doubt", "unavailable", "died") and c.returned >= fault.start:
+            holds = record.holds_of[c.key].items
+            latest = max(latest, next((h.start for h in holds if h.start > c.returned), math.inf))
+        if c.ending == "unavailable" and c.operation == "release" and fault[:2] == ("cut", None):
+            granted = max(h.start for h in record.holds_of[c.key].items if h.start <= c.sent)
+            earliest = max(earliest, granted + record.lease - 0.05 - total_stall(record))
+    return earliest, latest
+
+
+def first_grants(record, fault):
+    """Bounds from the next grants of the keys that the fault hit at once."""
     def next_grant(calls, after):
         return min((c.returned for c in calls if c.operation == "acquire" and c.ending == "done"
                     and c.returned > after), default=math.inf)
@@ -133,7 +165,7 @@ def recovery_bounds(record, fault):
     calls = record.calls + record.probe_calls
     if fault.participant is None:
         is_busy = any(fault.start < r.end and r.start < fault.start + 0.1 and r.end > fault.end
-                      for r in record.requests)
+                      for r in record.requests if r.key % record.shards == 0)
         is_late = any(start <= fault.end and fault.start <= end for start, end in record.stalls)
         hit = {c.key for c in calls if c.returned > fault.start and c.sent < fault.end + 0.1}
         blocked = [c.returned for c in calls if c.key in hit and (
@@ -167,6 +199,11 @@ def check_recovery(record, run):
         if fault not in record.harmful or record.defect or fault.end > record.window:
             continue
         earliest, latest = recovery_bounds(record, fault)
+        is_unaffected = not record.probe_calls and all(
+            end - start < 0.05 and r.ending in ("done", "died")
+            for r, (start, end) in waits_without_holder(record, fault))
+        if is_unaffected and not record.stalls:
+            yield from outside("blocked", seconds(reported["blocked_ns"]), 0, 0.2)
         if reported["recovery_ns"] is not None:
             yield from outside("recovery", seconds(reported["recovery_ns"]),
                                earliest - fault.start, latest - fault.start)

@@ -98,12 +98,13 @@ class Record:
 
         self.job, self.stalls = case.job, [tuple(stall) for stall in case.stalls]
         self.defect = case.locks[self.lock]["defect"] or {}
+        self.shards = case.locks[self.lock].get("shards", 1)
         self.rtt = case.locks[self.lock]["rtt"]
         # Enough to slow a busy key down, but not to make a call fail.
         self.is_delayed = any(f.get("by") == "21ms" or "every" in f
                               for f in case.job.get("faults", []))
         self.rtt += 0.042 * self.is_delayed
-        self.harmful = [f for f in self.faults if f.action != "delay"
+        self.harmful = [f for f in self.faults if f.action not in ("delay", "jump_clock")
                         and not (f.action == "stall" and f.participant is None)]
         polls = case.locks[self.lock]["order"] == "poll" or case.locks[self.lock]["quota"]
         retry = case.job.get("retry", "20ms") if polls else ""
