@@ -143,7 +143,7 @@ TEST_F(gated_project, blocks_are_long_enough_for_the_faults_of_a_job) {
   EXPECT_THAT(arguments_for("one_client"), HasSubstr("stop.duration=200ms"));
   EXPECT_THAT(arguments_for("contended"), HasSubstr("stop.duration=1s"));
   EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=10s"));
-  EXPECT_THAT(arguments_for("outage --quick"), HasSubstr("stop.duration=8s"));
+  EXPECT_THAT(arguments_for("outage --quick"), HasSubstr("stop.duration=12s"));
 }
 
 TEST_F(gated_project, the_history_has_the_users_commit_and_a_trend) {

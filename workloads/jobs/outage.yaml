@@ -11,8 +11,8 @@ wait: 1s
 lease: 5s
 warmup: 1s
 stop:
-  duration: 8s
-  at_most: 12s
+  duration: 12s
+  at_most: 16s
 faults:
   - do: stall
     who: servers
