@@ -47,7 +47,7 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
             static_cast<std::uint32_t>(who.job.clients),
             who.job.key_count(),
             who.lock.has.has(feature::optimistic),
-            who.notes_answers};
+            true};
   members_.resize(shape_.participants);
   assignment_writer writer(who, inputs, run);
   for (std::size_t i = 0; i < links_.size(); ++i) {

@@ -16,7 +16,7 @@ class cut_history {
   // This process has those of the run's instances 0, 1, ... whose number is `number` modulo
   // `processes`; each has `clients` clients, which count over all instances. `optimistic`: attempts
   // end with a commit, which may be in flight. `notes_answers`: the process notes answers to
-  // releases (setup::on_event), so a release without one is in doubt.
+  // releases unless an attempt follows at once, so a release without one is in doubt.
   cut_history(std::uint32_t processes, std::uint32_t clients, bool optimistic,
               bool notes_answers = false)
       : processes_(processes),

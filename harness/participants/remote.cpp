@@ -15,7 +15,7 @@ remote::remote(assignment task, bool optimistic)
       events_(block().events, task_.own.event_room(memory_.data())),
       intervals_(block().intervals, task_.own.interval_room(memory_.data())),
       history_(task_.participants, static_cast<std::uint32_t>(task_.job.clients), optimistic,
-               task_.notes_answers) {
+               true) {
   new (memory_.data()) participant_block;
 }
 

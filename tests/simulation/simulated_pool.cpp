@@ -8,7 +8,7 @@ simulated_pool::member::member(process& its, const run::worker_setup& setup, run
     : work(its.events, setup, part, {.gauges = &levels}),
       in(its),
       life(its.events),
-      history(part.workers, static_cast<std::uint32_t>(setup.job.clients), false) {}
+      history(part.workers, static_cast<std::uint32_t>(setup.job.clients), false, true) {}
 
 simulated_pool::simulated_pool(scheduler& time, const run::worker_setup& setup,
                                std::uint32_t workers)
