@@ -76,7 +76,8 @@ constexpr std::array unserved_times{&unserved::from_ns,        &unserved::until_
                                     &unserved::served_ns,      &unserved::doubt_from_ns,
                                     &unserved::doubt_until_ns, &unserved::stray_ns};
 constexpr std::array unserved_amounts{&unserved::waited_ns, &unserved::latency_ns,
-                                      &unserved::requests, &unserved::denials};
+                                      &unserved::requests,  &unserved::denials,
+                                      &unserved::refusals,  &unserved::errors};
 
 void write_unserved(const unserved& from, wire::Findings::Unserved& to) {
   to.set_scope(static_cast<std::uint32_t>(from.scope));

@@ -195,9 +195,9 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"waited_for_client", "{} % of the attempts found no idle client",
              "{} % 的尝试没有空闲客户端可用"},
     sentence{"locks_not_held",
-             "{} of {} granted locks were not held at their release, although no fault was "
-             "injected and the lease had not ended; check that the client takes the lock",
-             "未注入故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；请检查客户端是否真的加锁"},
+             "{} of {} granted locks were not held at their release, although no fault "
+             "explains it and the lease had not ended; check that the client takes the lock",
+             "没有可解释的故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；请检查客户端是否真的加锁"},
     sentence{"failover",
              "a failover that lockmark did not cause moved the primary from {} to {}",
              "发生了并非由 lockmark 引起的故障转移，主节点从 {} 切换到 {}"},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <unordered_map>
+#include <utility>
 
 #include "harness/base/invariant.hpp"
 
@@ -23,16 +24,27 @@ demands by_key(const std::vector<grant_stamp>& grants, const std::vector<unserve
   for (const unserved_key& u : unserved) {
     std::vector<grant_stamp>& of_key = all[u.key];
     // A key that was forgotten may have been granted later.
-    auto next = first_after(of_key, u.wanted_ns);
-    if (next == of_key.end()) next = of_key.insert(next, {no_grant, 0, u.key, no_grant});
+    auto next = first_after(of_key, u.wanted_ns == no_grant ? u.doubt_ns : u.wanted_ns);
+    if (next == of_key.end()) next = of_key.insert(next, {no_grant, u.client, u.key, no_grant});
     next->wanted_ns = std::min(next->wanted_ns, u.wanted_ns);
     next->denied_ns = std::max(next->denied_ns, u.denied_ns);
+    next->freed_ns = std::max(next->freed_ns, u.freed_ns);
+    if (u.doubt_ns != 0) next->doubt_ns = u.doubt_ns;
   }
   return all;
 }
 
+// The wait was for a holder that the disruption did not hit.
+bool is_handoff(const disruption& b, const grant_stamp& g) {
+  const std::int64_t until_ns = g.at_ns == no_grant ? g.denied_ns : g.at_ns;
+  return g.freed_ns > b.at_ns + settling_ns && (g.doubt_ns == 0 || b.on_a_client) &&
+         std::ranges::count(b.held_keys, g.key) == 0 &&
+         until_ns - g.freed_ns <= settling_ns + b.latency_ns + b.retry_pause_ns;
+}
+
 // A request that came after the disruption and was granted at once shows no blockage.
 std::int64_t blocked_until(const disruption& b, const grant_stamp& g, std::int64_t end_ns) {
+  if (is_handoff(b, g)) return 0;
   if (g.at_ns == no_grant) return std::min(g.denied_ns, end_ns);
   const bool has_waited =
       g.asked_ns <= b.at_ns || g.at_ns - g.asked_ns > settling_ns + b.latency_ns;
@@ -86,11 +98,30 @@ const grant_stamp* end_of_longest(const disruption& b, const std::vector<grant_s
     const std::int64_t from_ns = std::max(before_ns, is_one_key ? g->wanted_ns : 0);
     if (from_ns > latest_ns) break;
     const std::int64_t until_ns = g->at_ns == no_grant ? std::min(g->denied_ns, end_ns) : g->at_ns;
+    before_ns = g->at_ns;
+    const bool is_ordinary = until_ns - from_ns <= settling_ns || is_handoff(b, *g);
+    if (is_ordinary && from_ns > b.at_ns + settling_ns) continue;
     if (until_ns - from_ns > longest_ns) longest = &*g;
     longest_ns = std::max(longest_ns, until_ns - from_ns);
-    before_ns = g->at_ns;
   }
   return longest;
+}
+
+bool is_victims(const disruption& b, const std::vector<grant_stamp>& of_key) {
+  return b.keys_of_their_own && b.has_hit && b.has_hit(of_key.front().client);
+}
+
+void find_doubts(const disruption& b, const demands& keys, std::int64_t until_ns, aftermath& a) {
+  for (const auto& [key, of_key] : keys) {
+    if (!b.is_lethal && is_victims(b, of_key)) continue;
+    const auto next = first_after(of_key, b.at_ns);
+    if (next == of_key.end() || next->doubt_ns < b.at_ns) continue;
+    const std::int64_t called_ns =
+        std::min({next->doubt_ns, next->wanted_ns,
+                  next->freed_ns > b.at_ns - settling_ns ? next->freed_ns : no_grant});
+    if (called_ns < std::min(until_ns, b.at_ns + b.lasts_ns + settling_ns))
+      a.doubted_keys.push_back(*next);
+  }
 }
 
 void find_outages(const disruption& b, const std::vector<grant_stamp>& grants, const demands& keys,
@@ -101,13 +132,16 @@ void find_outages(const disruption& b, const std::vector<grant_stamp>& grants, c
   const bool has_resumed = first != nullptr && grants.back().at_ns > settled_ns;
   const std::int64_t resumed_ns = has_resumed ? first->at_ns : end_ns;
   for (const auto& [key, of_key] : keys) {
-    if (b.on_a_client && std::ranges::count(b.held_keys, key) > 0) continue;
+    if (b.on_a_client && (std::ranges::count(b.held_keys, key) > 0 || is_victims(b, of_key)))
+      continue;
     const grant_stamp* last = end_of_longest(b, of_key, settled_ns, end_ns, true);
     const auto next = first_after(of_key, b.at_ns);
     if (last == nullptr && next != of_key.end() && !b.on_a_client) {
       // The key was wanted later. It counts if it was blocked then, and the fault can be the cause.
       const bool was_held = next != of_key.begin() && std::prev(next)->released_ns > b.at_ns;
-      const bool is_affected = was_held || next->wanted_ns < std::min(resumed_ns, until_ns);
+      const std::int64_t over_ns =
+          std::max(resumed_ns, next->denied_ns > 0 ? b.at_ns + b.lasts_ns : 0);
+      const bool is_affected = was_held || next->wanted_ns < std::min(over_ns, until_ns);
       if (is_affected && blocked_until(b, *next, end_ns) > b.at_ns) last = &*next;
     }
     if (last == nullptr) continue;
@@ -116,7 +150,8 @@ void find_outages(const disruption& b, const std::vector<grant_stamp>& grants, c
       g.at_ns = g.asked_ns = resumed_ns;
     }
     // The end of the window also ends the faults, so a later grant shows no recovery.
-    if (g.at_ns >= end_ns && g.at_ns != no_grant) g.at_ns = g.denied_ns = no_grant;
+    if (g.at_ns >= end_ns && g.at_ns != no_grant && !is_handoff(b, g))
+      g.at_ns = g.denied_ns = no_grant;
     add_key(b, g, end_ns, a);
   }
 }
@@ -143,6 +178,7 @@ void grant_log::began(const event& e) {
   key_demand& k = keys_[e.key];
   if (k.waiters++ == 0) k.asked_ns = e.at_ns;
   k.last_request_ns = e.at_ns;
+  k.client = e.client;
   if (k.wanted_ns == never) k.wanted_ns = e.at_ns;
 }
 
@@ -152,11 +188,22 @@ void grant_log::ended(const event& e) {
   --k.waiters;
   const bool is_in_doubt = static_cast<answer>(e.token) == answer::in_doubt;
   k.denied_ns = std::max(k.denied_ns, is_in_doubt ? k.last_request_ns : e.at_ns);
+  if (is_in_doubt) left_in_doubt(e);
+}
+
+void grant_log::left_in_doubt(const event& e) {
+  if (key_demand& k = keys_[e.key]; k.doubt_ns == 0) k.doubt_ns = e.at_ns;
+}
+
+void grant_log::add_if_unserved(std::uint32_t key, const key_demand& k,
+                                std::vector<unserved_key>& to) {
+  if (k.wanted_ns == never && k.doubt_ns == 0) return;
+  to.push_back({key, k.wanted_ns == never ? no_grant : k.wanted_ns,
+                k.waiters > 0 ? no_grant : k.denied_ns, k.freed_ns, k.doubt_ns, k.client});
 }
 
 void grant_log::forget(std::uint32_t key) {
-  const key_demand& k = keys_[key];
-  if (k.wanted_ns != never) forgotten_.push_back({key, k.wanted_ns, k.denied_ns});
+  add_if_unserved(key, keys_[key], forgotten_);
   keys_.erase(key);
 }
 
@@ -164,8 +211,8 @@ void grant_log::granted(const event& e) {
   key_demand& k = keys_[e.key];
   --k.waiters;
   last_of_seat_[seat_of(e, steps_)] = grants_.size();
-  grants_.push_back(
-      {e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns, e.shared});
+  grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns,
+                     e.shared, k.freed_ns, std::exchange(k.doubt_ns, 0)});
   if (!e.shared) k.denied_ns = 0;
   k.wanted_ns = k.waiters > 0 ? e.at_ns : never;
 }
@@ -173,14 +220,12 @@ void grant_log::granted(const event& e) {
 void grant_log::released(const event& e) {
   const std::size_t last = last_of_seat_[seat_of(e, steps_)];
   if (last != none) grants_[last].released_ns = e.at_ns;
+  keys_[e.key].freed_ns = e.at_ns;
 }
 
 std::vector<unserved_key> grant_log::unserved() const {
   std::vector<unserved_key> all = forgotten_;
-  keys_.for_each([&](std::uint32_t key, const key_demand& k) {
-    if (k.wanted_ns != never)
-      all.push_back({key, k.wanted_ns, k.waiters > 0 ? no_grant : k.denied_ns});
-  });
+  keys_.for_each([&](std::uint32_t key, const key_demand& k) { add_if_unserved(key, k, all); });
   return all;
 }
 
@@ -203,6 +248,7 @@ std::vector<aftermath> find_aftermath(const std::vector<disruption>& disruptions
     if (b.keys_of_their_own && b.is_lethal) {
       for (const std::uint32_t key : b.held_keys) add_key(b, {no_grant, 0, key}, end_ns, a);
     }
+    find_doubts(b, keys, end_of_effect(disruptions, i, end_ns), a);
     if (a.keys_never > 0) a.recovery_ns.reset();
     invariant(a.blocked_ns <= a.recovery_ns.value_or(no_grant) || !a.unasked_keys.empty(),
               "no key is blocked after the recovery");

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <vector>
@@ -25,6 +26,8 @@ struct grant_stamp {
   std::int64_t asked_ns = 0;   // since when some client had been waiting without a break
   std::int64_t denied_ns = 0;  // before that, when a request last showed that the key was blocked
   bool shared = false;
+  std::int64_t freed_ns = 0;  // the release before it
+  std::int64_t doubt_ns = 0;  // the first call since the grant before that may have left it locked
 };
 
 // A key that was asked for after its last grant, and not granted again.
@@ -32,10 +35,13 @@ struct unserved_key {
   std::uint32_t key = 0;
   std::int64_t wanted_ns = 0;
   std::int64_t denied_ns = std::numeric_limits<std::int64_t>::max();
+  std::int64_t freed_ns = 0;
+  std::int64_t doubt_ns = 0;
+  std::uint32_t client = 0;  // the last to ask
 };
 
 // Notes them for a run with faults, all of them, because which a fault concerns is known only
-// afterwards: 48 bytes each. Events in order of time. One thread.
+// afterwards: 72 bytes each. Events in order of time. One thread.
 class grant_log {
  public:
   // `steps`: the most keys of one attempt.
@@ -46,8 +52,8 @@ class grant_log {
   void ended(const event& e);
   // Or committed.
   void granted(const event& e);
-  // Or died.
   void released(const event& e);
+  void left_in_doubt(const event& e);
 
   // Discards the state of an idle key.
   void forget(std::uint32_t key);
@@ -63,8 +69,13 @@ class grant_log {
     std::int64_t asked_ns = 0;
     std::int64_t last_request_ns = 0;
     std::int64_t denied_ns = 0;
+    std::int64_t freed_ns = 0;
+    std::int64_t doubt_ns = 0;
     std::uint32_t waiters = 0;
+    std::uint32_t client = 0;
   };
+  static void add_if_unserved(std::uint32_t key, const key_demand& k,
+                              std::vector<unserved_key>& to);
 
   std::uint32_t steps_;
   key_map<key_demand> keys_;
@@ -81,6 +92,9 @@ struct disruption {
   bool keys_of_their_own = false;           // no client asks for another's key
   std::int64_t latency_ns = 0;              // that the job adds to an acquire
   bool is_lethal = false;                   // to the clients that were hit
+  std::int64_t lasts_ns = 0;                // while it can make calls fail
+  std::int64_t retry_pause_ns = 0;
+  std::function<bool(std::uint32_t client)> has_hit{};
 };
 
 struct aftermath {
@@ -102,6 +116,8 @@ struct aftermath {
   std::int64_t blocked_ns = 0;
   // Keys that no client was asking for any more. The recovery does not cover them.
   std::vector<std::uint32_t> unasked_keys;
+  // The next grant of each key that a failed call may have left locked. Not covered either.
+  std::vector<grant_stamp> doubted_keys;
   // From the disruption to the first request for the key that was granted then; 0: some client
   // waited for it all the time.
   std::int64_t asked_ns = 0;

@@ -28,6 +28,10 @@ void unserved_log::see(const event& e) {
       return move(seat, s.pool_waits > 0 ? step::pooled : step::asking, e.at_ns);
     case event_kind::refused:
       s.was_refused = static_cast<refusal>(e.token) != refusal::unavailable;
+      if (unserved_interval& i = s.key->unserved.open;
+          is_free(*s.key) && e.at_ns - i.released_ns > prompt_ns) {
+        ++(s.was_refused ? i.refusals : i.errors);
+      }
       if (static_cast<refusal>(e.token) != refusal::busy) return;
       polls_ = true;
       if (!is_free(*s.key)) return;
@@ -39,7 +43,10 @@ void unserved_log::see(const event& e) {
     case event_kind::released:
       s.since_ns = s.key->unserved.open.released_ns = e.at_ns;
       return move(seat, step::releasing, e.at_ns);
-    case event_kind::died: note_doubt(*s.key, e.at_ns, e.at_ns); return drop(e);
+    case event_kind::died:
+      s.key->was_tried = true;
+      note_doubt(*s.key, e.at_ns, e.at_ns);
+      return drop(e);
     case event_kind::answered:
       if (static_cast<answer>(e.token) != answer::done) note_doubt(*s.key, s.since_ns, e.at_ns);
       return release_ended(seat, e);
@@ -57,7 +64,7 @@ void unserved_log::began(std::uint32_t seat, const event& e) {
   key_state& k = keys_[e.key];
   seats_[seat] = {.key = &k, .since_ns = e.at_ns, .turns = k.turns, .found_it_free = is_free(k)};
   if (k.users == 0) k.instances = 0;
-  k.instances |= std::uint64_t{1} << (e.client / shape_.clients_per_instance % 64);
+  k.instances |= instance_bit(e.client);
   k.was_tried = k.was_tried || is_free(k);
   for (watch* w : {&k.unserved, &all_}) w->open.requests += w->open.requests > 0 ? 1 : 0;
   unserved_interval& own = clients_[e.client].open;
@@ -114,8 +121,7 @@ void unserved_log::granted(const seat_state& s, const event& e) {
     if (w.open.requests > 0 && e.at_ns - w.open.from_ns > prompt_ns) [[unlikely]] {
       const bool is_client = scope == unserved_scope::client;
       if (is_client ? has_waited : w.is_running && e.at_ns - w.started_ns > prompt_ns) {
-        // A request that was served at once is not the one that waited.
-        extend(w, k, has_waited ? e : waiter_at(k, e));
+        is_client ? extend(w, k, e) : extend_for_waiters(w, k, e);
       }
       set_running(w, false, e.at_ns, 0);
       w.open.served_ns = e.at_ns;
@@ -137,13 +143,16 @@ void unserved_log::granted(const seat_state& s, const event& e) {
   if (is_sole && s.since_ns > k.doubt_until_ns) k.doubt_from_ns = k.doubt_until_ns = 0;
 }
 
-// The grant `e`, but in the name of the key's only other user, or of the first one to ask.
-event unserved_log::waiter_at(const key_state& k, event e) const {
-  const auto other = k.seats ^ static_cast<std::uint32_t>(seat_of(e, shape_.steps));
-  const seat_state& first = seats_[k.last_lone_seat];
-  if (first.key == &k && first.now == step::asking) e.client = k.last_lone_seat / shape_.steps;
-  if (k.users == 2) e.client = other / shape_.steps;
-  return e;
+// At the grant `e`. A request that was served at once is not one that waited.
+void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
+  const bool is_worth_search = k.users > 1 && e.at_ns - w.open.from_ns > least_unserved_ns;
+  for (std::uint32_t seat = 0; is_worth_search && seat < seats_.size(); ++seat) {
+    const seat_state& s = seats_[seat];
+    if (s.key != &k || s.now != step::asking || e.at_ns - s.since_ns <= prompt_ns) continue;
+    e.client = seat / shape_.steps;
+    extend(w, k, e);
+  }
+  if (w.open.until_ns < e.at_ns) extend(w, k, e);
 }
 
 void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
@@ -155,8 +164,6 @@ void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
   to == step::idle ? --k.users : ++k[to];
   if (s.now == step::idle || to == step::idle) k.seats ^= seat;
   asking_ += (to == step::asking ? 1 : 0) - (s.now == step::asking ? 1 : 0);
-  if (to == step::asking && k[to] == 3) k.crowded_ns = at_ns;
-  if (k.users == 1) k.last_lone_seat = k.seats;
   s.now = to;
   update_watches(k, at_ns);
 }
@@ -204,9 +211,8 @@ void unserved_log::note_doubt(key_state& k, std::int64_t from_ns, std::int64_t u
 // The request of this event was still not served.
 void unserved_log::extend(watch& w, key_state& k, const event& e) const {
   unserved_interval& i = w.open;
-  const bool is_crowded = k[step::asking] > 2 && e.at_ns - k.crowded_ns > prompt_ns;
-  i.has_many_clients =
-      i.has_many_clients || is_crowded || (i.length_ns() > 0 && i.client != e.client);
+  i.has_many_clients = i.has_many_clients || (i.length_ns() > 0 && i.client != e.client);
+  i.waiters |= instance_bit(e.client);
   // An instance can explain the failures on several keys only if it used them all.
   const bool is_same_key = i.length_ns() == 0 || i.key == e.key;
   i.instances = is_same_key ? i.instances | k.instances : i.instances & k.instances;

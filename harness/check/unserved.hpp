@@ -62,14 +62,12 @@ class unserved_log {
     std::int64_t doubt_from_ns = 0;
     std::int64_t doubt_until_ns = 0;
     std::int64_t stray_ns = 0;
-    std::int64_t crowded_ns = 0;  // when a third request came
     std::uint64_t instances = 0;  // since it last had no user
     double turns = 0;  // the grants so far that a fair lock would have given to each waiter
     std::array<std::uint32_t, 5> in_step{};
     std::uint32_t users = 0;
     std::uint32_t seats = 0;  // the XOR of its users, which is the seat itself if there is one
     std::uint32_t lone_seat = no_seat;
-    std::uint32_t last_lone_seat = 0;
     bool is_wanted = false;
     bool was_tried = false;  // since it became free
 
@@ -89,7 +87,10 @@ class unserved_log {
   void began(std::uint32_t seat, const event& e);
   void failed(const seat_state& s, const event& e);
   void granted(const seat_state& s, const event& e);
-  event waiter_at(const key_state& k, event e) const;
+  void extend_for_waiters(watch& w, key_state& k, event e) const;
+  std::uint64_t instance_bit(std::uint32_t client) const {
+    return std::uint64_t{1} << (client / shape_.clients_per_instance % 64);
+  }
   void release_ended(std::uint32_t seat, const event& e);
   void move(std::uint32_t seat, step to, std::int64_t at_ns);
   void update_watches(key_state& k, std::int64_t at_ns);

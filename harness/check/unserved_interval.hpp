@@ -27,6 +27,7 @@ struct unserved_interval {
   std::int64_t stray_ns = 0;
   // One bit for each instance, modulo 64, that may have been using its keys.
   std::uint64_t instances = 0;
+  std::uint64_t waiters = 0;  // of those, the ones that were not served
 
   std::int64_t waited_ns = 0;   // the part in which a request waited for a free key
   std::int64_t latency_ns = 0;  // of recent releases, on any key
@@ -34,6 +35,10 @@ struct unserved_interval {
   std::int64_t denials = 0;  // attempts, one after the other, that were refused a free key
   // Of a client: attempts that failed while others got the key; 0 if chance explains them.
   std::int64_t losses = 0;
+
+  // Of a key: the tries that found it locked, and those that reached no server.
+  std::int64_t refusals = 0;
+  std::int64_t errors = 0;
 
   std::int64_t length_ns() const { return until_ns - from_ns; }
 };

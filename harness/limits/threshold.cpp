@@ -170,7 +170,10 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}{}, {}{}", t.metric(), r.censored ? "> " : "",
+      "{} was {}{}{}, {}{}", t.metric(),
+      r.censored         ? "> "
+      : r.is_upper_bound ? "<= "
+                         : "",
       report::with_plain_numbers(report::value_text(f, *r.value)), censoring_note(t, r),
       failure_clause(t),
       quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))

@@ -150,8 +150,8 @@ std::optional<std::string> why_recovery_may_be_faster(const threshold& limit,
   }
   if (limit.is_broken_by(blocked_ns)) return std::nullopt;
   return fmt::format(
-      "{} cannot be judged, because no client was asking for the affected keys at that time; use "
-      "fewer keys or more load",
+      "{} cannot be judged, because the affected keys were held or not wanted at that time; use "
+      "fewer keys, shorter holds or more load",
       limit.name());
 }
 

@@ -27,6 +27,8 @@ duration delay_of(const faults::fault_plan& plan, const config::job& job) {
   using enum faults::client_effect;
   const faults::client_effect effect = plan.what->on_client();
   if (effect == none && plan.what->of_links()) return std::max(duration{1}, 2 * plan.by);
+  // A small jump of a clock shortens or prolongs a lease as a delay would.
+  if (effect == none && is_mild(std::chrono::abs(plan.by), job)) return std::chrono::abs(plan.by);
   const bool is_brief = plan.lasts < std::min(job.command_timeout, job.lease);
   return is_brief && (effect == paused || effect == stalled) ? plan.lasts : duration{};
 }
@@ -35,6 +37,19 @@ duration delay_of(const faults::fault_plan& plan, const config::job& job) {
 bool is_harmless(const faults::fault_plan& plan, const config::job& job) {
   const duration delay = delay_of(plan, job);
   return delay <= std::chrono::milliseconds{40} && is_mild(delay, job);
+}
+
+check::disruption disruption_of(const faults::infliction& i, const faults::fault_plan& plan,
+                                const config::job& job) {
+  return {.at_ns = to_ns(i.began),
+          .on_a_client = i.participant.has_value(),
+          .takes_ns = plan.what->takes_time() ? i.lasted.count() : 0,
+          .keys_of_their_own = job.has_private_keys(),
+          .latency_ns = 4 * (job.rtt + job.rtt_jitter).count(),
+          .is_lethal = is_lethal(i),
+          .lasts_ns = is_mild(delay_of(plan, job), job) ? 0 : i.lasted.count(),
+          .retry_pause_ns = std::max(job.retry.least, job.retry.greatest).count(),
+          .has_hit = [&i, &job](std::uint32_t client) { return was_hit(i, client, job); }};
 }
 
 // A hold granted to the victim after the disruption is a hold like any other.
@@ -172,12 +187,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
   std::vector<check::disruption> disruptions;
   std::vector<std::optional<check::grant_stamp>> held;
   for (const auto& i : inflicted) {
-    const bool is_process = plans.at(i.plan).what->takes_time();
-    check::disruption& d = disruptions.emplace_back(check::disruption{
-        to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0});
-    d.keys_of_their_own = job.has_private_keys();
-    d.is_lethal = is_lethal(i);
-    d.latency_ns = 4 * (job.rtt + job.rtt_jitter).count();
+    check::disruption& d = disruptions.emplace_back(disruption_of(i, plans.at(i.plan), job));
     held.emplace_back();
     if (!i.participant) continue;
     for (const check::grant_stamp& g : holds_at(d.at_ns, found)) {
@@ -207,6 +217,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     if (!job.is_standby()) {
       f.blocked_ns = after[n].blocked_ns;
       f.unasked_keys = after[n].unasked_keys;
+      f.doubted_keys = after[n].doubted_keys;
     } else {
       find_takeover(i, found, job, answerable_until(inflicted, n, plans.at(i.plan), end_ns), f);
       f.blocked_ns = f.recovery_ns.value_or(0);

@@ -27,8 +27,9 @@ struct fault_finding {
   std::optional<faults::prediction> predicted;
   std::optional<bool> agrees;  // none: nothing is predicted, or it was not observed
 
-  std::int64_t blocked_ns = 0;  // these two as in check::aftermath
+  std::int64_t blocked_ns = 0;  // these three as in check::aftermath
   std::vector<std::uint32_t> unasked_keys{};
+  std::vector<check::grant_stamp> doubted_keys{};
   std::optional<std::uint32_t> participant{};  // if the fault hit nothing else
   std::int64_t delay_ns = 0;                   // if all it did was to delay a call by this much
   bool is_harmless = false;

@@ -190,6 +190,7 @@ void history_checker::check_event(const event& e) {
   if (e.kind == event_kind::answered) {
     waits_.release_ended(e);
     if (static_cast<check::answer>(e.token) == check::answer::done) return;
+    if (log_) log_->left_in_doubt(e);
   }
   blocked_.see(e, past_window_);
   if (graph_) graph_->see(e);

@@ -163,7 +163,7 @@ TEST_F(busy_clients, wait_for_an_outage_if_a_fault_prolongs_one_hold) {
       "holder, at: 1s, for: 2s}]\n",
       "job");
   r.window_ns = 3'000'000'000;
-  r.found.longest_gap_ns = 2'000'000'000;
+  r.found.longest_gap_ns = r.faults.emplace_back().blocked_ns = 2'000'000'000;
   r.totals[series::hold].record(1'000'000, 8000);
   r.totals[series::hold].record(2'000'000'000);
   r.totals[series::service].record(2'000'000'000, 15);

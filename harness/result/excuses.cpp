@@ -9,10 +9,6 @@
 namespace lockmark::run {
 namespace {
 
-std::int64_t time_in(const result& r, double at_s) {
-  return r.window_start_ns + static_cast<std::int64_t>(at_s * 1e9);
-}
-
 // The earliest start of the calls that failed. A call without a reply is counted long after that.
 std::int64_t earliest_call_ns(const result& r, const trouble& t) {
   const bool was_silent = t.counts[counter::doubt_deadline] > 0;
@@ -36,13 +32,15 @@ bool has_calls_in_doubt(const trouble& t) {
 void add_unexcused(const result& r, const std::vector<excuse>& excuses,
                    std::span<const trouble> episode, trouble& sum) {
   const trouble& first = episode.front();
+  // A lock on a majority of servers gives each of them only a few milliseconds.
+  const bool has_quorum = r.topology.ends_with("-independent");
   const bool never_ends =
       episode.back().until_ns + check::episode_gap_ns > r.window_start_ns + r.window_ns;
   for (const trouble& t : episode) {
     bool is_excused = false;
     bool is_recovering = false;
     for (const excuse& e : excuses) {
-      if (is_mild(duration{e.delay_ns}, r.job) && has_calls_in_doubt(t)) continue;
+      if (is_mild(duration{e.delay_ns}, r.job) && (!has_quorum || has_calls_in_doubt(t))) continue;
       if (!concerns(e, t) || t.until_ns < e.from_ns) continue;
       const std::int64_t due_ns = e.until_ns + check::reconnect_ns;
       is_excused |=
@@ -56,6 +54,12 @@ void add_unexcused(const result& r, const std::vector<excuse>& excuses,
     sum.errors.merge(is_recovering ? error_counts{t.errors.texts, t.errors.unlisted} : t.errors);
     if (!is_recovering) sum.counts += t.counts;
   }
+}
+
+bool can_take_locks(const excuse& e, const config::job& job) {
+  const duration delay{e.delay_ns};
+  return delay == duration{} || delay >= job.command_timeout ||
+         5 * delay > std::min(job.lease, job.session_timeout);
 }
 
 trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
@@ -78,6 +82,14 @@ trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {
 }
 
 }  // namespace
+
+std::uint64_t instances_of(std::uint32_t participant, const config::job& job) {
+  std::uint64_t bits = 0;
+  for (std::uint64_t n = participant; n < job.instances;
+       n += std::max<std::uint64_t>(1, job.participants))
+    bits |= std::uint64_t{1} << (n % 64);
+  return bits;
+}
 
 std::vector<excuse> fault_excuses(const result& r) {
   std::vector<excuse> all;
@@ -119,7 +131,7 @@ trouble unexcused_trouble(const result& r) {
     sum.counts[lost] = 0;
     for (const trouble& t : r.troubles) {
       const auto covers = [&](const excuse& e) {
-        return !is_mild(duration{e.delay_ns}, r.job) && concerns(e, t) && t.until_ns >= e.from_ns &&
+        return can_take_locks(e, r.job) && concerns(e, t) && t.until_ns >= e.from_ns &&
                t.from_ns <= e.until_ns + unaware_ns;
       };
       if (std::ranges::none_of(excuses, covers)) sum.counts[lost] += t.counts[lost];

@@ -18,6 +18,13 @@ struct excuse {
   bool has_unknown_end() const { return !participant && from_ns == until_ns; }
 };
 
+inline std::int64_t time_in(const result& r, double at_s) {
+  return r.window_start_ns + static_cast<std::int64_t>(at_s * 1e9);
+}
+
+// As bits, like unserved_interval::instances.
+std::uint64_t instances_of(std::uint32_t participant, const config::job& job);
+
 // One for each fault that is not harmless.
 std::vector<excuse> fault_excuses(const result& r);
 

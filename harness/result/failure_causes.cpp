@@ -51,8 +51,11 @@ std::string pool_hint(const result& r) {
 std::int64_t unserved_in_gap_ns(const result& r) {
   const findings& found = r.found;
   if (found.coverage.is_partial() || r.how == ending::server_lost) return found.longest_gap_ns;
-  std::vector<excuse> spans = fault_excuses(r);
-  std::erase_if(spans, [&r](const excuse& e) { return is_mild(duration{e.delay_ns}, r.job); });
+  std::vector<excuse> spans;
+  spans.reserve(r.faults.size());
+  for (const fault_finding& f : r.faults) {
+    spans.push_back({time_in(r, f.at_s), time_in(r, f.at_s) + f.blocked_ns});
+  }
   for (const check::unserved_interval& i : found.intervals) {
     if (i.scope == check::unserved_scope::all) spans.push_back({i.from_ns, i.until_ns});
   }
@@ -144,9 +147,13 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
 
   const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
                               std::max(1.0, static_cast<double>(n[counter::granted]));
+  const stats::histogram& holds = r.totals[series::hold];
+  const double hold_ns = holds.empty() || stall_ns < check::least_unserved_ns ? 0 : holds.mean_ns();
   const bool was_wanted =
       n.not_granted() > 0 || 2 * static_cast<double>(r.totals[series::service].max_ns()) > stall_ns;
-  if (!was_wanted || stall_ns < gaps_per_outage * usual_gap_ns) return std::nullopt;
+  if (!was_wanted || stall_ns < 2 * usual_gap_ns ||
+      stall_ns < gaps_per_outage * (usual_gap_ns - hold_ns))
+    return std::nullopt;
   // In an open loop, the attempts in the backlog wait as well.
   const double waiting = r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9
                                                  : static_cast<double>(r.job.clients_in_all());

@@ -79,10 +79,13 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
   }
 }
 
-duration progress_rules::abandoned_for() const {
+duration progress_rules::abandoned_for(bool by_waiter) const {
   constexpr duration for_good = 24h * 365;
   const bool may_lose_expiry = run_.promises == safety::none && !has_.has(feature::session_bound);
-  return expiry_ == 0s || may_lose_expiry ? for_good : allowance({.abandoned = true});
+  if (expiry_ == 0s || may_lose_expiry) return for_good;
+  // Every external client waits inside its call, whether or not it leaves anything on the server.
+  const duration asleep{run_.client ? check::longest_hidden_pause_ns : 0};
+  return asleep + allowance({.abandoned = has_.has(feature::fair) || (by_waiter && !run_.client)});
 }
 
 duration progress_rules::ordinary_delay() const {

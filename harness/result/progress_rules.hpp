@@ -15,7 +15,7 @@ class progress_rules {
 
   duration expiry() const { return expiry_; }
   // How long a key may stay locked after a death or a call in doubt.
-  duration abandoned_for() const;
+  duration abandoned_for(bool by_waiter = true) const;
   // How long a free key may go without a grant because of the job or the kind of lock.
   duration ordinary_delay() const;
   // A fair lock may keep a key for a waiter that gave up, which is no leak.

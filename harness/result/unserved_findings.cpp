@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 #include "harness/base/invariant.hpp"
 #include "harness/result/excuses.hpp"
+#include "harness/result/recoveries.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -36,6 +38,11 @@ class interval_judge {
     for (const freeze& f : r.totals.freezes) {
       pauses_.push_back({f.from_ns, f.until_ns()});
       if (r.job.participants > 0) pauses_.back().participant = static_cast<std::uint32_t>(f.worker);
+      const auto is_cause = [&f](const excuse& e) {
+        const std::int64_t middle_ns = f.from_ns + (f.for_ns / 2);
+        return e.participant == f.worker && e.from_ns < middle_ns && middle_ns < e.until_ns;
+      };
+      if (std::ranges::none_of(faults_, is_cause)) stalls_.push_back(pauses_.back());
     }
   }
 
@@ -50,7 +57,7 @@ class interval_judge {
     const double denials = static_cast<double>(std::max(i.denials, i.losses)) *
                            static_cast<double>(rest_ns) / static_cast<double>(i.length_ns());
     const std::int64_t shown_ns =
-        denials >= check::least_denials ? rest_ns : i.waited_ns - excused_ns;
+        std::round(denials) >= check::least_denials ? rest_ns : i.waited_ns - excused_ns;
     return shown_ns > usual_ns ? rest_ns : 0;
   }
 
@@ -59,7 +66,8 @@ class interval_judge {
   bool looks_leaked(const unserved_interval& i) const {
     const bool was_contested =
         i.winner_waited || static_cast<double>(i.requests) > check::least_denials;
-    return may_be_leaked(i) && was_contested && i.served_ns != 0 && i.stray_ns == 0 &&
+    return may_be_leaked(i) && was_contested && i.errors == 0 && i.served_ns != 0 &&
+           i.stray_ns == 0 &&
            i.served_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i) &&
            i.until_ns >= i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) &&
            remainder_ns(i, 0) > 0;
@@ -69,11 +77,20 @@ class interval_judge {
   // leaks are named only if they explain twice as much time as they leave unexplained.
   bool shows_leaks(const std::vector<unserved_interval>& all) const {
     const bool forgets_grants = run_.job.key_count() > check::max_dense_keys;
+    // A server that is silent for one lease blocks every key just as a leak would.
+    unserved_interval outage;
+    for (const unserved_interval& i : all) {
+      if (i.scope == unserved_scope::all && i.length_ns() > outage.length_ns()) outage = i;
+    }
     std::int64_t leaked_ns = 0;
     std::int64_t other_ns = 0;
     for (const unserved_interval& i : all) {
       if (i.scope != unserved_scope::key || (i.granted_ns == 0 && forgets_grants)) continue;
-      if (looks_leaked(i)) leaked_ns += remainder_ns(i, 0);
+      const bool is_in_outage =
+          i.from_ns + check::prompt_ns + ordinary_delay_ns(i) > outage.from_ns &&
+          i.from_ns < outage.until_ns;
+      const bool was_silent = is_in_outage && i.refusals == 0;
+      if (looks_leaked(i) && !was_silent) leaked_ns += remainder_ns(i, 0);
       if (!may_be_leaked(i)) other_ns += remainder_ns(i, 0);
     }
     return leaked_ns >= std::max(check::least_leaked_ns, 2 * other_ns);
@@ -92,6 +109,15 @@ class interval_judge {
                    ? std::min(all.size(), check::most_progress_findings)
                    : 0);
     return all;
+  }
+
+  // Only a fault, or a call in doubt, can keep this interval from being a finding.
+  bool is_blockage(const unserved_interval& i) const {
+    const bool was_denied = static_cast<double>(i.denials + i.errors) >= check::least_denials;
+    const std::int64_t ns = was_denied ? i.length_ns() : i.waited_ns;
+    const std::int64_t usual_ns = least_unserved_ns + ordinary_delay_ns(i);
+    return i.scope != unserved_scope::client && std::min(ns, i.length_ns()) > usual_ns &&
+           ns - covered_ns(stalls_, i.from_ns, i.until_ns) > usual_ns;
   }
 
   bool may_follow_command(const unserved_interval& i) const {
@@ -125,7 +151,8 @@ class interval_judge {
   }
 
   std::int64_t expiry_error_ns(const unserved_interval& i) const {
-    return std::min(run_.job.lease.count() / 10, check::least_leaked_ns) + ordinary_delay_ns(i);
+    return std::min(run_.job.lease.count() / 10, check::least_leaked_ns) +
+           rules_.ordinary_delay().count() + (3 * std::max(i.latency_ns, usual_release_ns_));
   }
 
   bool may_be_leaked(const unserved_interval& i) const {
@@ -136,19 +163,16 @@ class interval_judge {
   }
 
   bool concerns(const excuse& e, const unserved_interval& i) const {
-    const config::job& job = run_.job;
     if (!e.participant || i.scope == unserved_scope::all || i.instances == 0) return true;
-    for (std::uint64_t n = *e.participant; n < job.instances; n += job.participants) {
-      if (((i.instances >> (n % 64)) & 1U) != 0) return true;
-    }
-    return false;
+    return (i.instances & instances_of(*e.participant, run_.job)) != 0;
   }
 
   void add_excuses(const unserved_interval& i, bool awaits_expiry, std::vector<excuse>& to) const {
     std::ranges::copy_if(pauses_, std::back_inserter(to), [&](auto& e) { return concerns(e, i); });
     // A client's interval leaves out its waits for keys that are known to be in doubt.
     const bool is_client = i.scope == unserved_scope::client;
-    const std::int64_t expiry_ns = (is_client ? rules_.expiry() : rules_.abandoned_for()).count();
+    const std::int64_t expiry_ns =
+        (is_client ? rules_.expiry() : rules_.abandoned_for(i.stray_ns != 0)).count();
     // An outage is reported even if a failed call explains it, unless a fault explains that call.
     bool excuses_doubt = i.scope != unserved_scope::all;
     for (excuse e : faults_) {
@@ -179,6 +203,7 @@ class interval_judge {
   const std::int64_t end_ns_;
   const std::int64_t usual_release_ns_ = usual_release_ns(run_);
   std::vector<excuse> pauses_;
+  std::vector<excuse> stalls_;  // the pauses in the load that no fault caused
 };
 
 // The checks may have seen only some keys or one agent's clients, but the gaps cover every grant.
@@ -250,51 +275,16 @@ std::vector<unserved_interval> with_probes(const result& r) {
   return all;
 }
 
-// The victim's lost call, or its place in a queue, can block a key long after the next grant.
-void add_later_blockage(const result& r, fault_finding& f) {
-  if (!f.participant || f.delay_ns > 0 || r.job.is_standby() || r.job.has_private_keys()) return;
-  const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
-  for (const unserved_interval& i : r.found.intervals) {
-    const bool follows_fault = std::abs(i.doubt_from_ns - at_ns) < check::prompt_ns &&
-                               i.from_ns < at_ns + r.progress.expiry_ns + least_unserved_ns;
-    if (i.scope != unserved_scope::key || !follows_fault || i.waited_ns < least_unserved_ns)
-      continue;
-    f.blocked_ns = std::max(f.blocked_ns, i.until_ns - at_ns);
-    const bool is_probed = std::ranges::count(f.unasked_keys, i.key) > 0;
-    if (i.served_ns == 0 && !is_probed) f.keys_never = std::max<std::uint64_t>(f.keys_never, 1);
-    if (f.recovery_ns) f.recovery_ns = std::max(*f.recovery_ns, i.served_ns - at_ns);
-  }
-}
-
-// The load may never ask again for a key that a fault's victim held.
-void add_probed_recovery(const result& r, fault_finding& f) {
-  const std::int64_t at_ns = r.window_start_ns + static_cast<std::int64_t>(f.at_s * 1e9);
-  for (const std::uint32_t key : f.unasked_keys) {
-    const auto probed = std::ranges::find(r.progress.probes, key, &unserved_interval::key);
-    const bool was_probed = probed != r.progress.probes.end();
-    if (was_probed && probed->waited_ns > 0) {
-      f.blocked_ns = std::max(f.blocked_ns, probed->until_ns - at_ns);
-    }
-    if (was_probed && probed->served_ns != 0) {
-      f.recovery_ns = std::max(f.recovery_ns.value_or(0), probed->served_ns - at_ns);
-    } else {
-      ++f.keys_never;
-    }
-  }
-  if (f.keys_never > 0) f.recovery_ns.reset();
-}
-
 }  // namespace
 
 void judge_unserved(result& r, const progress_rules& rules) {
   progress_verdict& verdict = r.progress;
   verdict.expiry_ns = rules.abandoned_for().count();
-  for (fault_finding& f : r.faults) {
-    add_later_blockage(r, f);
-    add_probed_recovery(r, f);
-  }
   const interval_judge judge(r, rules);
   std::vector<unserved_interval> all = with_probes(r);
+  std::vector<unserved_interval> blockages = all;
+  std::erase_if(blockages, [&judge](const auto& i) { return !judge.is_blockage(i); });
+  complete_recoveries(r, blockages, rules.expiry());
   const bool has_leaks = judge.shows_leaks(all);
   const auto others = std::ranges::stable_partition(
       all, [&](const unserved_interval& i) { return has_leaks && judge.looks_leaked(i); });

@@ -183,6 +183,8 @@ def recovery_case(draw, seed):
     action, who, lock["shards"] = draw.choice([
         ("pause", "participant 1", 1), ("kill", "participant 1", 1), ("cut", "servers", 1),
         ("cut", "servers", 3), ("pause", "servers", 3)])
+    if who != "servers":
+        job.update(keys="one", hold=draw.choice(["300ms", "1500ms"]))
     job["faults"] = [{"do": action, "who": who, "at": ms(draw.uniform(1, 2))}]
     if action != "kill":
         job["faults"][0]["for"] = "3s"

@@ -143,9 +143,9 @@ def recovery_bounds(record, fault):
             latest = math.inf
         is_victim = record.participant[r.client] == fault.participant
         taken = [(h.start, h.end) for h in record.holds_of[r.key].during(start, end)]
-        if start < fault.end and r.ending != "doubt" and not (is_victim or r.was_wronged) and total(
-                without([(start, end)], record.stalls + taken)) > 1.5:
-            earliest = max(earliest, end)
+        if r.ending != "doubt" and not (is_victim or r.was_wronged):
+            earliest = max([earliest, *(b for a, b in without([(start, end)], taken) if a < fault.end
+                                        and total(without([(a, b)], record.stalls)) > 1.5)])
     for c in record.calls:
         if c.ending in ("doubt", "unavailable", "died") and c.returned >= fault.start:
             holds = record.holds_of[c.key].items
