@@ -34,21 +34,23 @@ demands by_key(const std::vector<grant_stamp>& grants, const std::vector<unserve
   return all;
 }
 
-// The wait was for a holder that the disruption did not hit.
-bool is_handoff(const disruption& b, const grant_stamp& g) {
-  const std::int64_t until_ns = g.at_ns == no_grant ? g.denied_ns : g.at_ns;
-  return g.freed_ns > b.at_ns + settling_ns && (g.doubt_ns == 0 || b.on_a_client) &&
-         std::ranges::count(b.held_keys, g.key) == 0 &&
-         until_ns - g.freed_ns <= settling_ns + b.latency_ns + b.retry_pause_ns;
-}
-
-// A request that came after the disruption and was granted at once shows no blockage.
-std::int64_t blocked_until(const disruption& b, const grant_stamp& g, std::int64_t end_ns) {
-  if (is_handoff(b, g)) return 0;
-  if (g.at_ns == no_grant) return std::min(g.denied_ns, end_ns);
+// A request that came after the disruption and was granted at once shows no wait.
+std::int64_t waited_until(const disruption& b, const grant_stamp& g) {
   const bool has_waited =
       g.asked_ns <= b.at_ns || g.at_ns - g.asked_ns > settling_ns + b.latency_ns;
-  return has_waited ? g.at_ns : g.denied_ns;
+  return g.at_ns != no_grant && has_waited ? g.at_ns : g.denied_ns;
+}
+
+// Any wait was for a holder that the disruption did not hit.
+bool is_handoff(const disruption& b, const grant_stamp& g) {
+  return g.freed_ns > b.at_ns + settling_ns && (g.doubt_ns == 0 || b.on_a_client) &&
+         std::ranges::count(b.held_keys, g.key) == 0 &&
+         waited_until(b, g) - g.freed_ns <= settling_ns + b.latency_ns + b.retry_pause_ns;
+}
+
+std::int64_t blocked_until(const disruption& b, const grant_stamp& g, std::int64_t end_ns) {
+  if (is_handoff(b, g)) return 0;
+  return g.at_ns == no_grant ? std::min(g.denied_ns, end_ns) : waited_until(b, g);
 }
 
 // Counts a key whose time without a grant ended with `g`.

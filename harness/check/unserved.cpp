@@ -30,6 +30,7 @@ void unserved_log::see(const event& e) {
       s.was_refused = static_cast<refusal>(e.token) != refusal::unavailable;
       if (unserved_interval& i = s.key->unserved.open;
           is_free(*s.key) && e.at_ns - i.released_ns > prompt_ns) {
+        if (i.refusals == 0) s.key->unserved.first_refusal_ns = e.at_ns;
         ++(s.was_refused ? i.refusals : i.errors);
       }
       if (static_cast<refusal>(e.token) != refusal::busy) return;
@@ -124,6 +125,8 @@ void unserved_log::granted(const seat_state& s, const event& e) {
         is_client ? extend(w, k, e) : extend_for_waiters(w, k, e);
       }
       set_running(w, false, e.at_ns, 0);
+      // Such refusals lost the race for this grant.
+      if (e.at_ns - w.first_refusal_ns <= prompt_ns) w.open.refusals = 0;
       w.open.served_ns = e.at_ns;
       w.open.winner_waited = has_waited;
       if (!is_client || watches_clients_) keep(w, scope);

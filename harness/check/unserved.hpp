@@ -54,6 +54,7 @@ class unserved_log {
     unserved_interval open;
     std::int64_t started_ns = 0;
     std::int64_t denied_ns = 0;
+    std::int64_t first_refusal_ns = 0;
     double missed_turns = 0;  // of a client
     bool is_running = false;
   };
