@@ -14,7 +14,7 @@ class Commands(unittest.TestCase):
         return seen
 
     def test_run(self):
-        seeds = range(300)
+        seeds = range(350)
         seen = self.play("run", seeds)
         self.assertLessEqual(FINDINGS, seen.keys(), "some seed must demand each finding")
         for name in FINDINGS:

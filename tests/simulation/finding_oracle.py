@@ -203,6 +203,13 @@ def imitates_a_leak(record, key):
         for before, after in itertools.pairwise(record.holds_of[key].items))
 
 
+def shows_leaks(record):
+    """Whether clients plainly waited for the lease of a leaked key, again and again."""
+    waits = {(r.key, r.end) for r in record.requests if r.granted and r.was_wronged and total(
+        free_times(record, "key", r.start, r)[-1:]) > 0.6 + record.pause + 10 * record.rtt}
+    return len(waits) > 3 and not (record.faults or record.stalls)
+
+
 def check_names(record, run):
     """Whatever a finding says about a key, a client and a time must be true."""
     named = run["verdict"]["progress"].get("unserved", [])
@@ -220,6 +227,8 @@ def check_names(record, run):
         if "leaks keys" in f["text"] and not (
                 record.struck("leak") and f["key"] in leaked or imitates_a_leak(record, f["key"])):
             yield f"false leak: {f['text']}"
+    if record.struck("leak") and shows_leaks(record) and all(f["kind"] != "leak" for f in named):
+        yield f"unnamed leak: {run['conclusion']['headline']}"
     scope = record.defect["scope"] if record.defect.get("kind") == "refuse" else "key"
     victims = {victim for of, victim in obvious_victims(record) if of == scope != "all"}
     if scope == record.defect.get("scope") and record.struck("refuse"):

@@ -166,6 +166,23 @@ def timed_case(draw, seed):
     return case
 
 
+def closed_case(draw, seed):
+    """A closed loop with leaks after long holds, or with a stall that decides on a limit."""
+    job = {"load": {"instances": 2, "clients": 1}, "keys": "own", "wait": "5s",
+           "lease": "2s", "warmup": "0s", "seed": seed, "stop": {"duration": f"{LENGTH}s"}}
+    lock = draw_lock(draw)
+    case = Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock})
+    if seed % 2:
+        job.update(hold=draw.choice(["400ms", "900ms"]), renew=draw.random() < 0.3)
+        lock["defect"] = {**draw_defect(draw, ("leak",)), "rate": 1, "end": NEVER}
+    else:
+        start = draw.uniform(1, 8)
+        case.stalls, case.limit = [[start, start + 1.4]], draw.choice([("tps", 30), ("max", 0.2)])
+        job["hold"] = ms(0.061 - 2 * lock["rtt"] - 2 * lock["service"])  # about 33 grants a second
+        case.arguments += ["--require", LIMITS[case.limit[0]]]
+    return case
+
+
 def recovery_case(draw, seed):
     """A fault whose effect is late, partial or nil, or an outage that lasts for just one lease."""
     job = {"load": {"instances": 3, "clients": 1, "think": "exponential(20ms)"}, "participants": 3,
@@ -196,6 +213,8 @@ def recovery_case(draw, seed):
 def run_case(draw, seed):
     if seed % 25 in (10, 21):
         return recovery_case(draw, seed)
+    if seed % 25 == 17:
+        return closed_case(draw, seed)
     if seed % 25 == 24:
         return timed_case(draw, seed)
     job, lock = draw_job(draw), draw_lock(draw)

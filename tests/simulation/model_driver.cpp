@@ -25,12 +25,13 @@ class model_session final : public session {
  private:
   task<outcome<grant>> lease(operation what, request r) {
     const time_point valid_until = process_.events.now() + r.lease;
-    const outcome<nothing> reply = co_await send(what, r);
+    std::uint64_t token = 0;
+    const outcome<nothing> reply = co_await send(what, r, &token);
     if (!reply.done()) co_return reply.without_value<grant>();
-    co_return grant{0, valid_until};
+    co_return grant{token, valid_until};
   }
 
-  task<outcome<nothing>> send(operation what, request r) {
+  task<outcome<nothing>> send(operation what, request r, std::uint64_t* token = nullptr) {
     ++calls_;
     signal replied(process_.events);
     call& c =
@@ -41,6 +42,7 @@ class model_session final : public session {
     };
     const bool is_in_time = co_await replied.wait_until(r.answer_by());
     c.on_reply = nullptr;
+    if (token != nullptr) *token = c.token;
     c.returned = process_.events.now();
     if (c.reply.in_doubt() || c.reply.refused(refusal::unavailable)) {
       who_.on_error(is_in_time ? "model: connection failed" : "model: no reply");

@@ -148,6 +148,7 @@ void model_server::lease_to(call& c) {
   const std::uint32_t key = c.asked.key;
   lock_state& lock = locks_[key];
   lock.owner = c.client;
+  c.token = ++grants_;
   lock.expires = time_.now() + c.asked.lease;
   time_.at(lock.expires, [this, key] {
     if (locks_[key].owner && locks_[key].expires <= time_.now()) free_key(key);

@@ -34,6 +34,7 @@ struct call {
   std::function<void()> on_reply{};  // empty once the client has stopped waiting
   outcome<nothing> reply = doubt::deadline;
   std::optional<time_point> returned{};
+  std::uint64_t token = 0;  // of a grant
   bool is_disconnected = false;
   bool was_wronged = false;  // by the defect or the quota
 };
@@ -93,6 +94,7 @@ class model_server {
   std::optional<time_point> window_;
   time_point busy_until_{};
   time_point quota_used_until_{};
+  std::uint64_t grants_ = 0;
   std::deque<call> calls_;
   std::map<std::uint32_t, lock_state> locks_;
   std::map<std::uint32_t, link_state> links_;

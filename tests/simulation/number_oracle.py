@@ -1,6 +1,7 @@
 """Compares the numbers in a run.json with the record. Each check yields what is wrong."""
 import itertools
 import math
+from collections import Counter
 
 from record import total, without
 
@@ -53,6 +54,23 @@ def check_counts(record, run):
                            counts["granted"] / (counts["attempts"] + counts["dropped"]))
     if counts["attempts"] == len(possible) and not unsent:
         yield from check_percentiles(record, run, possible)
+        if possible == record.attempts and min(record.death) == math.inf:
+            yield from check_calls(record, run)
+
+
+def check_calls(record, run):
+    """For a run in which every call counts."""
+    ended = Counter((c.operation, c.ending) for c in record.calls)
+    right = {"release_doubt": ended["release", "doubt"], "renewals": ended["renew", "done"],
+             "release_unavailable": ended["release", "unavailable"]}
+    if "operations" not in record.job:
+        right["release_not_owner"] = ended["release", "not owner"]
+        right["tries"] = sum(c.operation == "acquire" for c in record.calls)
+    for name, count in right.items():
+        yield from outside(name, run["counts"][name], count)
+    operations = record.attempts + [c for c in record.calls if c.operation != "acquire"]
+    yield from outside("failed operations", run["verdict"]["errors"]["failed_operations"],
+                       sum(each.ending in ("doubt", "unavailable") for each in operations))
 
 
 def total_stall(record):
@@ -117,8 +135,14 @@ def check_rates(record, run):
         if not isinstance(longest, str) and any(
                 not a.granted and a.start < record.window for a in waits):
             yield f"max: {longest} is exact, although a wait ended without a grant"
+        is_exact = not (record.stalls or record.faults or "loop" in record.job.get("load", {}))
         yield from outside("max", seconds(longest),
-                           max(a.end - a.start for a in waits if a.start < record.window), math.inf)
+                           max(a.end - a.start for a in waits if a.start < record.window),
+                           max(a.end - a.start for a in waits) if is_exact else math.inf)
+    if not record.stalls and "burst" not in record.job.get("load", {}):
+        grants = sorted(a.end for a in waits if a.granted and a.end < record.window)
+        yield from outside("longest gap", seconds(run["longest_gap"]["length_ns"]),
+                           max(b - a for a, b in itertools.pairwise([0, *grants, record.window])))
     # A client that sleeps between tries may be paused or killed before it ends its attempt.
     asleep = sum(end - start + 0.2 for *_, start, end in record.stalls + record.faults)
     yield from outside("longest wait", seconds(run["fairness"]["longest_wait_ns"]),
@@ -141,6 +165,9 @@ def recovery_bounds(record, fault):
     for r, (start, end) in waits_without_holder(record, fault):
         if end - start > 0.8 and end > latest:
             latest = math.inf
+        spans_fault = start < fault.start + 0.09 and end > fault.end and not record.stalls
+        if fault.participant is None and spans_fault and r.granted and not r.was_wronged:
+            earliest = max(earliest, end)
         is_victim = record.participant[r.client] == fault.participant
         taken = [(h.start, h.end) for h in record.holds_of[r.key].during(start, end)]
         if r.ending != "doubt" and not (is_victim or r.was_wronged):
