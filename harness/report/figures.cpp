@@ -86,12 +86,10 @@ reading recovery(const json& content) {
   }
   if (!content.contains("faults") || content.at("faults").empty()) return {};
   const json& faults = content.at("faults");
-  reading slowest = recovery_of(faults.front());
-  if (!faults.front().contains("blocked_ns")) {
+  if (const json& first = faults.front(); !first.contains("blocked_ns")) {
+    if (!first.at("recovery_ns").is_null()) return recovery_of(first);
     const double window_s = content.at("run").at("window_s");
-    if (slowest.censored)
-      slowest.value = 1e9 * (window_s - faults.front().at("at_s").get<double>());
-    return slowest;
+    return {1e9 * (window_s - first.at("at_s").get<double>()), true};
   }
   const auto rank = [](const json& f) {
     return std::pair(f.at("harmless") == false, recovery_of(f).value);

@@ -12,7 +12,7 @@ lease: 5s
 warmup: 1s
 stop:
   duration: 12s
-  at_most: 16s
+  at_most: 15s
 faults:
   - do: stall
     who: servers
