@@ -64,7 +64,8 @@ void add_blockage(result& r, const check::unserved_interval& i) {
   }
   if (i.served_ns != 0) return extend_recovery(r, *f, until_ns, i.served_ns);
   extend_recovery(r, *f, until_ns, until_ns);
-  add_probed_key(r, *f, i.key, std::max(i.until_ns, r.found.last_end_ns));
+  const bool is_open = i.until_ns + check::prompt_ns >= r.window_start_ns + r.window_ns;
+  add_probed_key(r, *f, i.key, is_open ? window::never : r.found.last_end_ns);
 }
 
 // The grants of a client that re-enters a leaked lock are no recovery.
