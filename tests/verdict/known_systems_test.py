@@ -67,7 +67,7 @@ class Quick(Case):
         renewing = ["--hold", "200ms", "--lease", "300ms", "--set", "renew=true", "--clients", "2"]
         self.call("run", "contended", *BRIEF, *renewing, *flaw("loses_renewals"))
         [run] = self.runs("runs")
-        self.assertIn("no longer held", json.dumps(run["conclusion"]))
+        self.assertIn("failed to extend", json.dumps(run["conclusion"]))
         self.call("table", "--scenarios", "one_client", "--repeats", "1", *BRIEF,
                   *flaw("loses_locks"), "--out", "table")
         self.assertRegex(self.report("table", form="text"), r"\[\d\] .* no longer held")
