@@ -14,16 +14,31 @@ double number_in_run(const report::json& content, std::initializer_list<const ch
   return report::real_of(report::look(content, path));
 }
 
+// The number of times that a load thread stalled, and their sum in seconds.
+std::pair<double, double> load_stalls(const report::json& content) {
+  std::pair<double, double> all;
+  for (const report::json& mark : report::look(content, {"marks"})) {
+    if (mark.at("kind") != "stood_still") continue;
+    all = {all.first + 1, all.second + mark.at("for_s").get<double>()};
+  }
+  return all;
+}
+
 // The share of the attempts that got an error or a refusal before their deadline. With no time to
 // wait, a stalled holder can cause refusals too.
 double share_lost_without_noise(const report::json& content) {
   const auto count = [&content](const char* name) {
     return number_in_run(content, {"counts", name});
   };
-  const bool holder_may_be_cause =
-      number_in_run(content, {"run", "wait_ns"}) < 1e9 * to_seconds(run::least_real_wait) &&
-      number_in_run(content, {"verdict", "exposure", "chances"}) > 0;
-  const double refused = holder_may_be_cause ? 0 : count("refused_busy");
+  double refused = count("refused_busy");
+  if (number_in_run(content, {"verdict", "exposure", "chances"}) > 0) {
+    // The arrivals of a stall start together, and can take each other's keys.
+    const double bunched =
+        load_stalls(content).second * number_in_run(content, {"harness", "offered_per_s"});
+    const bool can_wait =
+        number_in_run(content, {"run", "wait_ns"}) >= 1e9 * to_seconds(run::least_real_wait);
+    refused = can_wait ? std::max(0.0, refused - bunched) : 0;
+  }
   return (refused + count("unavailable") + count("doubt_lost")) /
          std::max(1.0, count("attempts") + count("dropped"));
 }
@@ -78,13 +93,7 @@ bool is_broken_without_noise(const threshold& limit, const report::figure& f, do
 // A closed loop stays valid if its host stalls, but the stalls alone must not fail the lock.
 bool is_broken_by_stalls(const threshold& limit, const report::figure& f, double value,
                          const report::json& content) {
-  double sum_s = 0;
-  double stalls = 0;
-  for (const report::json& mark : report::look(content, {"marks"})) {
-    if (mark.at("kind") != "stood_still") continue;
-    sum_s += mark.at("for_s").get<double>();
-    ++stalls;
-  }
+  const auto [stalls, sum_s] = load_stalls(content);
   if (sum_s == 0 || !limits_the_bad_side(limit, f)) return false;
   if (f.name == "tps") {
     return !limit.is_broken_by(value / (1 - (sum_s / number_in_run(content, {"run", "window_s"}))));

@@ -88,12 +88,14 @@ duration progress_rules::abandoned_for(bool by_waiter) const {
   return asleep + allowance({.abandoned = has_.has(feature::fair) || (by_waiter && !run_.client)});
 }
 
-duration progress_rules::ordinary_delay() const {
+duration progress_rules::retry_pause() const {
   const tally& n = run_.totals.counts;
-  duration delay = minimum_hold_;
-  if (n[counter::tries] > n.attempts()) {
-    delay += std::max(run_.job.retry.least, run_.job.retry.greatest);
-  }
+  if (n[counter::tries] <= n.attempts()) return 0s;
+  return std::max(run_.job.retry.least, run_.job.retry.greatest);
+}
+
+duration progress_rules::ordinary_delay() const {
+  duration delay = minimum_hold_ + retry_pause();
   if (run_.probe) delay += run_.probe->lone_acquire.value_or(0s);
   // An optimistic attempt does its work before the commit that counts as its grant.
   if (has_.has(feature::optimistic)) delay += duration{run_.totals[series::hold].max_ns()};

@@ -18,6 +18,7 @@ class progress_rules {
   duration abandoned_for(bool by_waiter = true) const;
   // How long a free key may go without a grant because of the job or the kind of lock.
   duration ordinary_delay() const;
+  duration retry_pause() const;  // the longest; zero if no attempt tried again
   // A fair lock may keep a key for a waiter that gave up, which is no leak.
   bool can_leak() const { return has_.has(feature::lease) && !has_.has(feature::fair); }
   bool is_reentrant() const { return has_.has(feature::reentrant); }

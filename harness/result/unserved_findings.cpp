@@ -84,16 +84,20 @@ class interval_judge {
     }
     std::int64_t leaked_ns = 0;
     std::int64_t other_ns = 0;
+    std::int64_t witnesses = 0;  // one silent request may simply have been slow
     for (const unserved_interval& i : all) {
       if (i.scope != unserved_scope::key || (i.granted_ns == 0 && forgets_grants)) continue;
       const bool is_in_outage =
           i.from_ns + check::prompt_ns + ordinary_delay_ns(i) > outage.from_ns &&
           i.from_ns < outage.until_ns;
       const bool was_silent = is_in_outage && i.refusals == 0;
-      if (looks_leaked(i) && !was_silent) leaked_ns += remainder_ns(i, 0);
+      if (looks_leaked(i) && !was_silent) {
+        leaked_ns += remainder_ns(i, 0);
+        witnesses += i.refusals + (i.has_many_clients ? 2 : 1);
+      }
       if (!may_be_leaked(i)) other_ns += remainder_ns(i, 0);
     }
-    return leaked_ns >= std::max(check::least_leaked_ns, 2 * other_ns);
+    return witnesses > 1 && leaked_ns >= std::max(check::least_leaked_ns, 2 * other_ns);
   }
 
   // Among many keys, each may be blocked for only one short wait. These timeouts count together.
@@ -157,7 +161,9 @@ class interval_judge {
 
   bool may_be_leaked(const unserved_interval& i) const {
     if (i.scope != unserved_scope::key || i.released_ns == 0 || !rules_.can_leak()) return false;
-    const std::int64_t earliest_ns = i.granted_ns + run_.job.lease.count() - expiry_error_ns(i);
+    // A retry pause can make a grant late, but not early.
+    const std::int64_t earliest_ns =
+        i.granted_ns + run_.job.lease.count() - expiry_error_ns(i) + rules_.retry_pause().count();
     return (i.served_ns == 0 || i.served_ns >= earliest_ns) &&
            i.until_ns <= i.released_ns + rules_.expiry().count() + expiry_error_ns(i);
   }

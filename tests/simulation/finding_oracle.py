@@ -117,6 +117,8 @@ def may_look_unserved(record):
     timeouts = [r for r in record.requests if r.was_wronged and r.ending in ("busy", "deadline")
                 and not record.holds_of[r.key].during(r.start, r.end)]
     return (any(c.was_wronged for c in record.probe_calls) or record.struck("hang")
+            or any(c.was_wronged and c.operation == "release" and c.ending == "doubt"
+                   for c in record.calls)
             or len(timeouts) > 2 and sum(r.end - r.start for r in timeouts) > INVISIBLE / 3)
 
 
@@ -198,7 +200,7 @@ def is_true_without_a_defect(record, run):
 def imitates_a_leak(record, key):
     """Whether by chance the key refused request after request, for just one lease."""
     return not (record.struck("hang") or record.struck("unavailable")) and any(
-        abs(after.start - before.start - record.lease) < 0.25 * record.lease and sum(
+        before.start + 0.75 * record.lease < after.start < before.end + 1.25 * record.lease and sum(
         r.was_wronged for r in record.requests_for[key].during(before.end, after.start)) > 2
         for before, after in itertools.pairwise(record.holds_of[key].items))
 
