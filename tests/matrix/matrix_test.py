@@ -43,7 +43,10 @@ def misleading_parts_of(run):
         if is_censored and not entry.get("refused") and (
                 counts["refused_busy"] == response["not_granted"]):
             yield f"a percentile reads timed out, but no attempt did: {entry}"
-    if (run["verdict"]["bottleneck"] or {}).get("message", {}).get("id") == "bottleneck_stall":
+    # A release waits for no lock, so a slow one shows that the server did stall, as for a log sync.
+    has_stalled = 2 * (run["durations"]["release"]["max_ns"] or 0) > run["longest_gap"]["length_ns"]
+    advice = (run["verdict"]["bottleneck"] or {}).get("message", {})
+    if advice.get("id") == "bottleneck_stall" and not has_stalled:
         yield f"the server is blamed: {run['verdict']['bottleneck']}"
 
 
