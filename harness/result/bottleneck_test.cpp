@@ -120,6 +120,19 @@ TEST_F(busy_clients, do_not_blame_a_server_that_kept_replying) {
   EXPECT_EQ(advice(), "bottleneck_stall");
 }
 
+TEST_F(busy_clients, have_an_outage_although_the_host_stalled_during_it) {
+  r.window_ns = 10'000'000'000;
+  r.self.frozen.worst_share = 0.2;
+  r.found.longest_gap_ns = 7'900'000'000;
+  r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 9'900'000'000});
+  r.totals.counts[counter::refused_deadline] = 10;
+  r.totals.failed_service.times.record(100'000'000, false, 10);
+  for (const std::uint64_t grants : {0U, 1U, 2U}) {
+    r.totals.counts[counter::granted] = grants;
+    EXPECT_EQ(advice(), "bottleneck_no_grant") << grants;
+  }
+}
+
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
   r.verdict.valid = r.verdict.saturated = true;

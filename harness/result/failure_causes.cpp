@@ -145,8 +145,10 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
     return outage(no_reply);
 
-  const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
-                              std::max(1.0, static_cast<double>(n[counter::granted]));
+  // The longest gap leaves out the host's stalls, so the other gaps must do so too.
+  const double awake_ns = static_cast<double>(r.window_ns) * (1 - r.self.frozen.worst_share);
+  const auto grants = static_cast<double>(n[counter::granted]);
+  const double usual_gap_ns = grants == 0 ? 0 : (awake_ns - gap_ns) / grants;
   const stats::histogram& holds = r.totals[series::hold];
   const double hold_ns = holds.empty() || stall_ns < check::least_unserved_ns ? 0 : holds.mean_ns();
   const bool was_wanted =
