@@ -55,13 +55,13 @@ std::int64_t blocked_until(const disruption& b, const grant_stamp& g, std::int64
 
 // Counts a key whose time without a grant ended with `g`.
 void add_key(const disruption& b, const grant_stamp& g, std::int64_t end_ns, aftermath& a) {
-  ++a.keys;
+  a.keys.insert(g.key);
   const std::int64_t blocked_ns = blocked_until(b, g, end_ns);
   a.blocked_ns = std::max(a.blocked_ns, blocked_ns - b.at_ns);
   if (g.at_ns != no_grant) {
     a.recovery_ns = std::max(a.recovery_ns.value_or(0), g.at_ns - b.at_ns);
   } else if (blocked_ns >= end_ns - settling_ns) {
-    ++a.keys_never;
+    a.keys_never.insert(g.key);
   } else {
     a.unasked_keys.push_back(g.key);
   }
@@ -75,7 +75,7 @@ void find_next(const disruption& b, const std::vector<grant_stamp>& grants, cons
   };
   if (b.held_keys.empty() || b.keys_of_their_own) {
     if (const auto next = first_after(grants, b.at_ns); next != grants.end()) add(*next);
-    a.keys = 0;
+    a.keys.clear();
     return;
   }
   for (const std::uint32_t key : b.held_keys) {
@@ -246,12 +246,12 @@ std::vector<aftermath> find_aftermath(const std::vector<disruption>& disruptions
       find_outages(b, grants, keys, end_of_effect(disruptions, i, end_ns), end_ns, a);
     }
     // Also if nobody asked for a key so soon.
-    if (a.keys == 0) find_next(b, grants, keys, end_ns, a);
+    if (a.keys.empty()) find_next(b, grants, keys, end_ns, a);
     if (b.keys_of_their_own && b.is_lethal) {
       for (const std::uint32_t key : b.held_keys) add_key(b, {no_grant, 0, key}, end_ns, a);
     }
     find_doubts(b, keys, end_of_effect(disruptions, i, end_ns), a);
-    if (a.keys_never > 0) a.recovery_ns.reset();
+    if (!a.keys_never.empty()) a.recovery_ns.reset();
     invariant(a.blocked_ns <= a.recovery_ns.value_or(no_grant) || !a.unasked_keys.empty(),
               "no key is blocked after the recovery");
     a.violations = count_between(violations_ns, b.at_ns, until_ns);

@@ -9,6 +9,7 @@
 #include <functional>
 #include <limits>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "harness/check/history.hpp"
@@ -121,8 +122,8 @@ struct aftermath {
   // From the disruption to the first request for the key that was granted then; 0: some client
   // waited for it all the time.
   std::int64_t asked_ns = 0;
-  std::uint64_t keys = 0;        // that were asked for and not granted for a time
-  std::uint64_t keys_never = 0;  // of these, those not granted again
+  std::set<std::uint32_t> keys;        // that were asked for and not granted for a time
+  std::set<std::uint32_t> keys_never;  // of these, those not granted again
   // Certain overlaps that began between this disruption and the next.
   std::uint64_t violations = 0;
 };

@@ -71,7 +71,7 @@ TEST(aftermath, of_clients_with_keys_of_their_own_is_that_of_the_others) {
   EXPECT_EQ(together.recovery_ns, 3002 * ms);
   const auto unserved = find_aftermath({pause}, stopped(970), {{1, 1060 * ms}}, {}, 8000 * ms)[0];
   EXPECT_EQ(unserved.recovery_ns, std::nullopt);
-  EXPECT_EQ(unserved.keys_never, 1U);
+  EXPECT_EQ(unserved.keys_never.size(), 1U);
 }
 
 // Long holds: the next request comes late, and is granted at once.
@@ -104,7 +104,7 @@ TEST(aftermath, of_servers_that_fail_together_is_that_of_all) {
   for (const aftermath& a : found) {
     ASSERT_TRUE(a.recovery_ns);
     EXPECT_NEAR(static_cast<double>(*a.recovery_ns), 4030.0 * ms, 1.0 * ms);
-    EXPECT_EQ(a.keys_never, 0U);
+    EXPECT_EQ(a.keys_never.size(), 0U);
   }
 }
 
@@ -146,12 +146,12 @@ TEST(aftermath, of_a_server_is_that_of_the_last_key) {
   const std::vector<disruption> killed{{1000 * ms, false}};
   const auto found = find_aftermath(killed, grants, {}, {}, 5000 * ms);
   EXPECT_EQ(found[0].recovery_ns, 2000 * ms);
-  EXPECT_EQ(found[0].keys, 2U);
-  EXPECT_EQ(found[0].keys_never, 0U);
+  EXPECT_EQ(found[0].keys.size(), 2U);
+  EXPECT_EQ(found[0].keys_never.size(), 0U);
   const auto never = find_aftermath(killed, grants, {{2, 900 * ms}}, {}, 5000 * ms);
   EXPECT_FALSE(never[0].recovery_ns);
-  EXPECT_EQ(never[0].keys, 3U);
-  EXPECT_EQ(never[0].keys_never, 1U);
+  EXPECT_EQ(never[0].keys.size(), 3U);
+  EXPECT_EQ(never[0].keys_never.size(), 1U);
 }
 
 // A key that nobody asks for is not missed.
@@ -161,7 +161,7 @@ TEST(aftermath, counts_keys_that_are_wanted) {
   grants.back().asked_ns = 3990 * ms;
   const auto found = find_aftermath({{1000 * ms, false}}, grants, {}, {}, 5000 * ms);
   EXPECT_EQ(found[0].recovery_ns, 10 * ms);
-  EXPECT_EQ(found[0].keys, 1U);
+  EXPECT_EQ(found[0].keys.size(), 1U);
 }
 
 TEST(aftermath, of_a_client_is_that_of_the_key_it_held) {
@@ -174,7 +174,7 @@ TEST(aftermath, of_a_client_is_that_of_the_key_it_held) {
   EXPECT_EQ(unasked.unasked_keys, std::vector{7U});
   const auto never = find_aftermath({killed}, grants, {{7, 1200 * ms}}, {}, 5000 * ms);
   EXPECT_FALSE(never[0].recovery_ns);
-  EXPECT_EQ(never[0].keys_never, 1U);
+  EXPECT_EQ(never[0].keys_never.size(), 1U);
 }
 
 TEST(aftermath, knows_since_when_the_key_was_asked_for) {

@@ -139,22 +139,20 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
   const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
   std::int64_t last_ns = at_ns;
   bool was_regained = false;
-  f.keys = f.keys_never = 0;
   for (const check::grant_stamp& held : holds_at(at_ns, found)) {
     if (i.participant && !was_hit(i, held.client, job)) continue;
     const auto next = std::ranges::find(later, grants.end(), held.key, &check::grant_stamp::key);
     if (next != grants.end() && (is_lethal(i) || next->at_ns < until_ns)) {
-      ++f.keys;
+      f.keys.insert(held.key);
       last_ns = std::max(last_ns, next->at_ns);
       was_regained |= next->client == held.client || was_hit(i, next->client, job);
     } else if (is_lethal(i) &&
                std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0) {
-      ++f.keys;
-      ++f.keys_never;
+      f.keys.insert(held.key);
+      f.keys_never.insert(held.key);
     }
   }
-  f.recovery_ns = f.keys > 0 && f.keys_never == 0 && !was_regained ? std::optional{last_ns - at_ns}
-                                                                   : std::nullopt;
+  if (!f.keys.empty() && f.keys_never.empty() && !was_regained) f.recovery_ns = last_ns - at_ns;
 }
 
 // Whether the checked keys show how the lock recovered.
@@ -164,7 +162,7 @@ bool is_observed(const check::disruption& d, const check::aftermath& a, const co
   if (covered.dropped_keys > 0 && d.on_a_client && !d.keys_of_their_own && d.held_keys.empty()) {
     return false;
   }
-  if (!covered.stopped_ns) return a.recovery_ns || a.keys > 0;
+  if (!covered.stopped_ns) return a.recovery_ns || !a.keys.empty();
   return a.recovery_ns && d.at_ns + std::max(check::settling_ns, d.takes_ns) < *covered.stopped_ns;
 }
 
@@ -208,13 +206,13 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.text = i.text;
     f.at_s = static_cast<double>(disruptions[n].at_ns - start_ns) / 1e9;
     f.for_s = std::chrono::duration<double>(i.lasted).count();
-    f.recovery_ns = after[n].recovery_ns;
-    f.keys = after[n].keys;
     if (hits_participants(plans.at(i.plan))) f.participant = i.participant;
     f.delay_ns = delay_of(plans.at(i.plan), job).count();
-    f.keys_never = is_mild(duration{f.delay_ns}, job) ? 0 : after[n].keys_never;
     f.is_harmless = is_harmless(plans.at(i.plan), job);
     if (!job.is_standby()) {
+      f.recovery_ns = after[n].recovery_ns;
+      f.keys = after[n].keys;
+      if (!is_mild(duration{f.delay_ns}, job)) f.keys_never = after[n].keys_never;
       f.blocked_ns = after[n].blocked_ns;
       f.unasked_keys = after[n].unasked_keys;
       f.doubted_keys = after[n].doubted_keys;

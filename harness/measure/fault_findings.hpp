@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,8 @@ struct fault_finding {
   // From the fault to the grant that ended the time without one (check/aftermath.hpp); nullopt: no
   // further grant.
   std::optional<std::int64_t> recovery_ns;
-  std::uint64_t keys = 0;                     // that were asked for and not granted for a time
-  std::uint64_t keys_never = 0;               // of these, those not granted again
+  std::set<std::uint32_t> keys{};             // that were asked for and not granted for a time
+  std::set<std::uint32_t> keys_never{};       // of these, those not granted again
   std::uint64_t violations = 0;               // certain ones, until the next fault
   std::uint64_t violations_among_others = 0;  // of these, those without the affected hold
   std::optional<faults::prediction> predicted;

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/measure/fault_findings.hpp"
+#include "harness/result/recoveries.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -104,6 +105,30 @@ TEST_F(recoveries, are_not_late_where_nobody_asked) {
   EXPECT_EQ(judge(kill, 0s, true).agrees, true);
   found_.grant_stamps[1].wanted_ns = 1600 * ms;
   EXPECT_EQ(judge(kill, 0s, true).agrees, false);
+}
+
+TEST_F(recoveries, count_each_key_that_the_probe_found_locked_once) {
+  result r;
+  r.faults.emplace_back().unasked_keys = {1, 2, 3, 3};
+  r.progress.probes = {{.key = 1, .until_ns = 900 * ms, .served_ns = 900 * ms, .waited_ns = ms},
+                       {.key = 2, .until_ns = 5000 * ms, .waited_ns = ms},
+                       {.key = 3, .until_ns = 5000 * ms, .waited_ns = ms}};
+  complete_recoveries(r, {}, 1s);
+  EXPECT_EQ(r.faults[0].keys.size(), 3U);
+  EXPECT_EQ(r.faults[0].keys_never, (std::set{2U, 3U}));
+  EXPECT_EQ(r.faults[0].recovery_ns, std::nullopt);
+}
+
+TEST_F(recoveries, exclude_the_grants_of_a_client_that_reenters_a_stuck_lock) {
+  result r;
+  r.faults.emplace_back().recovery_ns = 2000 * ms;
+  r.found.suspects = {{.key = 4, .granted_ns = 9000 * ms, .reentered = true, .abandoned = true}};
+  complete_recoveries(r, {}, 1s);
+  EXPECT_EQ(r.faults[0].recovery_ns, 2000 * ms) << "the lock was only unfair";
+  r.progress.keys.push_back({.key = 4, .state = progress_state::stuck, .summary = "stuck"});
+  complete_recoveries(r, {}, 1s);
+  EXPECT_EQ(r.faults[0].recovery_ns, std::nullopt);
+  EXPECT_EQ(r.faults[0].blocked_ns, 9000 * ms);
 }
 
 }  // namespace

@@ -22,14 +22,15 @@ bool can_explain(const result& r, const fault_finding& f, const check::unserved_
   return follows_lost_call || i.from_ns < end_ns + (may_act_later ? check::reconnect_ns : 0);
 }
 
-// A key was blocked until the first time, and granted at the second, or never if that is 0.
-void extend_recovery(const result& r, fault_finding& f, std::int64_t blocked_ns,
+// The key was blocked until the first time, and granted at the second, or never if that is 0.
+void extend_recovery(const result& r, fault_finding& f, std::uint32_t key, std::int64_t blocked_ns,
                      std::int64_t served_ns) {
   const std::int64_t at_ns = time_in(r, f.at_s);
   f.blocked_ns = std::max(f.blocked_ns, blocked_ns - at_ns);
   f.recovery_ns = std::max({f.recovery_ns.value_or(0), served_ns - at_ns, f.blocked_ns});
-  if (served_ns == 0) f.keys_never = std::max<std::uint64_t>(f.keys_never, 1);
-  if (f.keys_never > 0) f.recovery_ns.reset();
+  f.keys.insert(key);
+  if (served_ns == 0) f.keys_never.insert(key);
+  if (!f.keys_never.empty()) f.recovery_ns.reset();
 }
 
 // Unless the probe found the key locked, it was free by `free_by_ns`.
@@ -37,11 +38,11 @@ void add_probed_key(const result& r, fault_finding& f, std::uint32_t key,
                     std::int64_t free_by_ns = window::never) {
   const auto probed = std::ranges::find(r.progress.probes, key, &check::unserved_interval::key);
   if (probed == r.progress.probes.end()) {
-    extend_recovery(r, f, 0, free_by_ns == window::never ? 0 : free_by_ns);
+    extend_recovery(r, f, key, 0, free_by_ns == window::never ? 0 : free_by_ns);
   } else if (probed->waited_ns > 0) {
-    extend_recovery(r, f, probed->until_ns, probed->served_ns);
+    extend_recovery(r, f, key, probed->until_ns, probed->served_ns);
   } else {
-    extend_recovery(r, f, 0, std::min(probed->served_ns, free_by_ns));
+    extend_recovery(r, f, key, 0, std::min(probed->served_ns, free_by_ns));
   }
 }
 
@@ -62,8 +63,8 @@ void add_blockage(result& r, const check::unserved_interval& i) {
     const duration took{until_ns - time_in(r, f->at_s)};
     f->agrees = faults::agrees(*f->predicted, took, took);
   }
-  if (i.served_ns != 0) return extend_recovery(r, *f, until_ns, i.served_ns);
-  extend_recovery(r, *f, until_ns, until_ns);
+  if (i.served_ns != 0) return extend_recovery(r, *f, i.key, until_ns, i.served_ns);
+  extend_recovery(r, *f, i.key, until_ns, until_ns);
   const bool is_open = i.until_ns + check::prompt_ns >= r.window_start_ns + r.window_ns;
   add_probed_key(r, *f, i.key, is_open ? window::never : r.found.last_end_ns);
 }
@@ -75,7 +76,7 @@ void add_reentered_key(result& r, const check::suspect_key& k) {
   const auto f = std::find_if(r.faults.rbegin(), r.faults.rend(), [&](const fault_finding& each) {
     return !each.is_harmless && time_in(r, each.at_s) <= k.since_ns;
   });
-  if (f != r.faults.rend()) extend_recovery(r, *f, k.granted_ns, 0);
+  if (f != r.faults.rend()) extend_recovery(r, *f, k.key, k.granted_ns, 0);
 }
 
 }  // namespace
@@ -93,8 +94,9 @@ void complete_recoveries(result& r, const std::vector<check::unserved_interval>&
       const std::int64_t locked_ns = std::max(next.doubt_ns, time_in(r, f.at_s + f.for_s));
       const std::int64_t expired_ns =
           expiry > duration{} ? locked_ns + expiry.count() : window::never;
-      next.at_ns == window::never ? add_probed_key(r, f, next.key, expired_ns)
-                                  : extend_recovery(r, f, 0, std::min(next.at_ns, expired_ns));
+      next.at_ns == window::never
+          ? add_probed_key(r, f, next.key, expired_ns)
+          : extend_recovery(r, f, next.key, 0, std::min(next.at_ns, expired_ns));
     }
   }
 }

@@ -22,7 +22,7 @@ bool has_unclaimed_loss(const result& r) {
   const std::uint64_t lost =
       r.found.orphaned + std::max(n[counter::release_not_owner], n[counter::holds_stopped]);
   std::uint64_t claimed = 0;
-  for (const fault_finding& f : r.faults) claimed += f.keys;
+  for (const fault_finding& f : r.faults) claimed += f.keys.size();
   return lost > std::max(claimed, r.found.orphaned) && r.violations() == 0;
 }
 
@@ -31,12 +31,12 @@ bool has_unclaimed_loss(const result& r) {
 const fault_finding* worst_fault(const result& r) {
   const fault_finding* worst = nullptr;
   for (const fault_finding& f : r.faults) {
-    if (f.keys_never > 0) return &f;
+    if (!f.keys_never.empty()) return &f;
     if (f.recovery_ns && (worst == nullptr || f.recovery_ns > worst->recovery_ns)) worst = &f;
   }
   if (!has_unclaimed_loss(r)) return worst;
   const auto unclaimed =
-      std::ranges::find(r.faults.rbegin(), r.faults.rend(), 0U, &fault_finding::keys);
+      std::find_if(r.faults.rbegin(), r.faults.rend(), [](auto& f) { return f.keys.empty(); });
   return unclaimed == r.faults.rend() || r.job.clients_in_all() == 1 ? worst : &*unclaimed;
 }
 
@@ -44,7 +44,7 @@ const fault_finding* worst_fault(const result& r) {
 bool disabled_a_holder(const fault_finding& f) {
   const auto is_kind = [&f](std::string_view kind) { return f.kind.starts_with(kind); };
   if (!is_kind("pause_") && !is_kind("stall_") && !is_kind("cut_")) return false;
-  return f.kind.ends_with("_holder") || (f.kind.ends_with("_participant") && f.keys > 0);
+  return f.kind.ends_with("_holder") || (f.kind.ends_with("_participant") && !f.keys.empty());
 }
 
 // The longest such fault that no standby took over from, if it was longer than every takeover. Its
@@ -89,11 +89,11 @@ std::string describe_takeover(const result& r) {
   if (const fault_finding* const outage = unanswered_fault(r)) {
     return fmt::format("none in the {} for which {} lasted, and the holder {}",
                        rough_time(1e9 * outage->for_s), name_of(*outage, r),
-                       outage->keys > 0 ? "got the lock again" : "kept the lock");
+                       outage->keys.empty() ? "kept the lock" : "got the lock again");
   }
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) {
-    const auto moved_keys = [](const fault_finding& each) { return each.keys > 0; };
+    const auto moved_keys = [](const fault_finding& each) { return !each.keys.empty(); };
     if (std::ranges::any_of(r.faults, moved_keys))
       return "none, because the holder got the lock again before any standby did";
     return r.found.orphaned > 0 ? "none, because no client was waiting for the dead holder's key"
@@ -102,7 +102,8 @@ std::string describe_takeover(const result& r) {
   const std::string fault = name_of(*f, r);
   if (!f->recovery_ns) {
     return fmt::format("no standby got the lock in the {} after {}, although the holder {}",
-                       rough_time(ns_after(*f, r)), fault, f->keys_never > 0 ? "died" : "lost it");
+                       rough_time(ns_after(*f, r)), fault,
+                       f->keys_never.empty() ? "lost it" : "died");
   }
   return fmt::format("a standby got the lock {} after {}",
                      rough_time(static_cast<double>(*f->recovery_ns)), fault);
@@ -122,13 +123,13 @@ void judge_takeover(result& r) {
   const duration slack = std::chrono::seconds{2} + r.job.retry.least + r.job.retry.greatest;
   const duration waited{static_cast<std::int64_t>(ns_after(f, r))};
   const duration expected = f.predicted ? f.predicted->most.value_or(waited) : waited;
-  if (f.keys_never == 0 || waited <= 2 * expected + slack || r.found.unserved.empty()) {
+  if (f.keys_never.empty() || waited <= 2 * expected + slack) {
     return r.shortfalls.push_back({"no_takeover_yet", {rough_time(ns_after(f, r))}});
   }
   const message why{
       "stuck_standby",
       {rough_time(ns_after(f, r)), rough_time(static_cast<double>(expected.count()))}};
-  add_finding(r.progress, {.key = r.found.unserved.front().key,
+  add_finding(r.progress, {.key = *f.keys_never.begin(),
                            .state = progress_state::stuck,
                            .blocked_ns = waited.count(),
                            .allowed_ns = expected.count(),
