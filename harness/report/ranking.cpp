@@ -43,6 +43,8 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
     return;
   }
   into.values[at] = stats::upper_median(known);
+  into.values[at].is_upper_bound = std::any_of(known.begin() + (std::ssize(known) / 2), known.end(),
+                                               [](const reading& r) { return r.is_upper_bound; });
   if (!known.back().censored)
     into.intervals[at] = {known.front().value.value_or(0), known.back().value.value_or(0)};
 }

@@ -146,7 +146,11 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   const report::recorded_run own = scoped(m.name, run);
   const report::reading r = report::read_figure(f, own.content);
   d.may_be_worse = r.censored;
-  if (is_among_early_failures(f, r, own)) {
+  if (r.is_upper_bound) {
+    d.may_be_better = true;
+    d.why = fmt::format("has only an upper bound ({}), because no client was waiting",
+                        report::cell_text(f, r));
+  } else if (is_among_early_failures(f, r, own)) {
     d.observed = r.value;
     d.why = fmt::format("has this percentile among {} attempts (grants: {})",
                         r.refused ? "refused" : "failed", report::grants_text(report::row_of(own)));

@@ -85,6 +85,16 @@ TEST(gate_metrics, need_enough_attempts) {
 }
 
 // A p99 among timed-out attempts, and what a slow harness leaves: values in doubt.
+TEST(gate_metrics, doubt_a_recovery_that_no_client_waited_for) {
+  auto run = sample();
+  const std::vector all{metric_named("recovery").value_or(metric{})};
+  for (const double blocked_ns : {1e9, 5e9}) {
+    run.content["faults"][0].update(
+        {{"recovery_ns", 5e9}, {"blocked_ns", blocked_ns}, {"harmless", false}});
+    EXPECT_EQ(block_of(all, run, "x", pairing::paired).doubts[0].may_be_better, blocked_ns < 5e9);
+  }
+}
+
 TEST(gate_metrics, doubt_what_is_only_a_bound) {
   auto run = sample();
   const auto all = known_metrics(true);

@@ -261,7 +261,7 @@ std::string scenario_text(const row& r, language in) {
 
 std::string range_text(const row& r, const figure& f) {
   const std::optional<interval>& all = r.interval_of(f);
-  if (!all || r.is_bound(f)) return "";
+  if (!all || r.may_be_better(f)) return "";
   return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
 }
 

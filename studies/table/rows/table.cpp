@@ -40,7 +40,7 @@ record progress_and_error_fields(const row& r) {
 std::vector<std::string_view> bound_metrics(const row& r) {
   std::vector<std::string_view> names;
   for (const figure& f : figures()) {
-    if (!f.csv.empty() && r.is_bound(f) && r[f.name].value) names.push_back(f.csv);
+    if (!f.csv.empty() && r.may_be_better(f) && r[f.name].value) names.push_back(f.csv);
   }
   return names;
 }
