@@ -100,10 +100,14 @@ void add_run(fault_cell& cell, const json& content) {
     if (hit_target && look(fault, {"kind"}) == "pause_holder") cell.overlapped_paused_holder = true;
   }
   const json& last = content.at("faults").back();
-  const json& recovery = last.at("recovery_ns");
-  cell.recoveries_ns.push_back(recovery.is_null() ? std::nullopt
-                                                  : std::optional(whole_number(recovery)));
-  cell.has_upper_bounds |= recovery_of(last).is_upper_bound;
+  // Before format 1.21, the metric is about the first fault instead of the slowest.
+  const bool has_slowest = last.contains("blocked_ns") && look(content, {"standby"}).is_null();
+  const reading took =
+      has_slowest ? read_figure(known_figure("recovery"), content) : recovery_of(last);
+  cell.recoveries_ns.push_back(
+      took.censored ? std::nullopt
+                    : std::optional<std::int64_t>(std::llround(took.value.value_or(0))));
+  cell.has_upper_bounds |= took.is_upper_bound;
   cell.theory = theory_of(last.at("predicted"));
   if (last.at("agrees") == true) ++cell.agreeing;
   if (!cell.theory.empty() && last.at("agrees").is_null()) ++cell.not_observed;

@@ -112,6 +112,17 @@ TEST(fault_matrix, says_never_where_one_run_never_recovered) {
   EXPECT_THAT(faults_as("md", runs), HasSubstr("safe, never"));
 }
 
+TEST(fault_matrix, shows_the_slowest_recovery_of_a_run_with_several_faults) {
+  recorded_run run = run_of("redis/lua", "two_faults", 0, 4'000'000'000);
+  json& faults = run.content["faults"];
+  faults[0].update({{"blocked_ns", 4'000'000'000}, {"harmless", false}});
+  faults.push_back(json(faults[0]));
+  faults[1].update({{"recovery_ns", 1'000'000}, {"blocked_ns", 0}});
+  EXPECT_THAT(faults_as("md", {run}), HasSubstr("safe, 4.0 s"));
+  faults[0]["blocked_ns"] = 0;
+  EXPECT_EQ(recovery_text(fault_cells({run})[0]), "<= 4.0 s");
+}
+
 TEST(fault_matrix, has_a_dash_where_a_scenario_is_not_for_a_lock) {
   const auto text = faults_as(
       "md", {run_of("redis/lua", "holder_paused", 0, 1), run_of("redis/setnx", "half_way", 0, 1)});
