@@ -437,7 +437,7 @@ call_counts calls_of(const json& content) {
 reading recovery_of(const json& fault) {
   const json& took = fault.at("recovery_ns");
   if (took.is_null()) return {fault.value("blocked_ns", 0.0), true};
-  const double ns = took.get<double>();
+  const auto ns = static_cast<double>(whole_number(took));
   return {.value = ns, .is_upper_bound = ns - fault.value("blocked_ns", ns) > check::prompt_ns};
 }
 

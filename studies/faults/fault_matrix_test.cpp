@@ -121,6 +121,7 @@ TEST(fault_matrix, shows_the_slowest_recovery_of_a_run_with_several_faults) {
   EXPECT_THAT(faults_as("md", {run}), HasSubstr("safe, 4.0 s"));
   faults[0]["blocked_ns"] = 0;
   EXPECT_EQ(recovery_text(fault_cells({run})[0]), "<= 4.0 s");
+  EXPECT_EQ(json::parse(faults_as("json", {run}))[0]["has_upper_bounds"], true);
 }
 
 TEST(fault_matrix, has_a_dash_where_a_scenario_is_not_for_a_lock) {

@@ -245,6 +245,7 @@ record cell_fields(const fault_cell& c) {
   append_fields(provenance_fields(c.origin), fields);
   fields.emplace_back("lost_updates", c.lost_updates);
   fields.emplace_back("grade", name_of(verdicts::conclude(c.obligations).is()));
+  fields.emplace_back("has_upper_bounds", c.has_upper_bounds);
   return fields;
 }
 

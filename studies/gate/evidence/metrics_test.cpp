@@ -90,7 +90,7 @@ TEST(gate_metrics, doubt_a_recovery_that_no_client_waited_for) {
   const std::vector all{metric_named("recovery").value_or(metric{})};
   for (const double blocked_ns : {1e9, 5e9}) {
     run.content["faults"][0].update(
-        {{"recovery_ns", 5e9}, {"blocked_ns", blocked_ns}, {"harmless", false}});
+        {{"recovery_ns", 5'000'000'000}, {"blocked_ns", blocked_ns}, {"harmless", false}});
     EXPECT_EQ(block_of(all, run, "x", pairing::paired).doubts[0].may_be_better, blocked_ns < 5e9);
   }
 }

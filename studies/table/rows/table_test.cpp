@@ -32,6 +32,19 @@ std::vector<std::string> lines_of(const std::string& text) {
   return lines;
 }
 
+TEST(table, marks_a_median_recovery_that_is_only_an_upper_bound) {
+  std::vector repeats(3, measured_row());
+  repeats[0]["recovery"] = {1e9};
+  repeats[1]["recovery"] = {2e9};
+  repeats[2]["recovery"] = {.value = 3e9, .is_upper_bound = true};
+  row slower = measured_row();
+  slower["recovery"] = {4e9};
+  const std::vector<row> rows = ranked({merged(repeats), slower});
+  EXPECT_EQ(rows[0].cell("recovery"), "4.0 s") << "a bound is not ranked";
+  EXPECT_EQ(rows[1].cell("recovery"), "<= 2.0 s");
+  EXPECT_EQ(json::parse(table_json(rows))[1]["bound_metrics"], json::array({"recovery_ns"}));
+}
+
 // Every cell of the four kinds of rows; each reason appears once below.
 TEST(table, markdown) {
   const auto lines = lines_of(table_markdown(all_kinds()));
