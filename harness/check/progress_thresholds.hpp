@@ -13,6 +13,9 @@ inline constexpr std::int64_t prompt_ns = 100'000'000;
 inline constexpr std::int64_t least_unserved_ns = 900'000'000;
 // Intervals that end just when a lease expires are no accident, so their sum needs only this much.
 inline constexpr std::int64_t least_leaked_ns = 500'000'000;
+// If a lock refuses free keys for another reason, some intervals end with a lease by chance. So
+// leaks are named only if they explain this many times as much as they leave unexplained.
+inline constexpr std::int64_t leak_dominance = 2;
 // Attempts that do not wait run no stopwatch. This many in a row count for the time between them.
 inline constexpr double least_denials = 3;
 // An acquire and a hand-off together take at most as long as this many releases.

@@ -73,8 +73,6 @@ class interval_judge {
            remainder_ns(i, 0) > 0;
   }
 
-  // If a lock refuses free keys for another reason, some intervals end with a lease by chance. So
-  // leaks are named only if they explain twice as much time as they leave unexplained.
   bool shows_leaks(const std::vector<unserved_interval>& all) const {
     const bool forgets_grants = run_.job.key_count() > check::max_dense_keys;
     // A server that is silent for one lease blocks every key just as a leak would.
@@ -97,7 +95,8 @@ class interval_judge {
       }
       if (!may_be_leaked(i)) other_ns += remainder_ns(i, 0);
     }
-    return witnesses > 1 && leaked_ns >= std::max(check::least_leaked_ns, 2 * other_ns);
+    return witnesses > 1 &&
+           leaked_ns >= std::max(check::least_leaked_ns, check::leak_dominance * other_ns);
   }
 
   // Among many keys, each may be blocked for only one short wait. These timeouts count together.
