@@ -128,9 +128,9 @@ def longest_gap(record):
 
 
 def expected_findings(record):
-    def unexcused(calls, tail):
+    def unexcused(calls, tail, faults=record.harmful):
         return [c for c in calls
-                if not any(a < c.returned and c.sent < b for a, b in aftermaths(record.harmful, tail))]
+                if not any(a < c.returned and c.sent < b for a, b in aftermaths(faults, tail))]
 
     failed = [c for c in record.calls if c.ending in ("doubt", "unavailable")]
     own_errors = [c for c in failed if c.was_wronged
@@ -140,6 +140,8 @@ def expected_findings(record):
     plain_errors = unexcused(own_errors, 0)
     lost = [c for c in record.calls if c.sent > 0 and (
         c.ending == "not owner" or c.operation == "renew" and c.ending == "doubt")]
+    take_locks = [f for f in record.harmful if f.action != "pause" or f.end - f.start > 0.29]
+    outlives_lease = record.defect.get("kind") == "long_lease" and record.orphans()
     overlaps = record.overlaps()
     long_timeouts = [] if failed or record.is_delayed else [
         t for t in timeouts_on_free_keys(record) if t > 0.15 + record.pause + 12 * record.rtt]
@@ -155,9 +157,10 @@ def expected_findings(record):
     return {
         # A hold does not count if its attempt then fails to get another key.
         "violation": expectation(overlaps and "operations" not in record.job, overlaps),
-        "stuck": expectation(refused_stuck, any(c.was_wronged for c in record.probe_calls)
-                             and record.defect.get("kind") in ("stuck", "refuse")),
-        "unserved": expectation(obvious_victims(record) or len(long_timeouts) > 6,
+        "stuck": expectation(refused_stuck or outlives_lease and record.defect["by"] > 1000,
+                             any(c.was_wronged for c in record.probe_calls)
+                             and record.defect.get("kind") in ("stuck", "refuse", "long_lease")),
+        "unserved": expectation(obvious_victims(record) or len(long_timeouts) > 6 or outlives_lease,
                                 may_look_unserved(record)),
         "errors": expectation(len(plain_errors) > (record.clients if record.harmful else 0),
                               own_errors or unexcused(failed, 0)),
@@ -165,7 +168,8 @@ def expected_findings(record):
             len(failed) > 0.04 * len(record.attempts) or longest_gap(record) > record.window / 2.5
             or sum(c.returned - c.sent for c in failed) > record.clients * record.window / 2.5)),
         "lost locks": expectation(
-            [c for c in unexcused(lost, 3) if c.was_wronged or "operations" not in record.job],
+            [c for c in unexcused(lost, 3, take_locks)
+             if c.was_wronged or "operations" not in record.job],
             lost and (record.defect or record.stalls or "operations" in record.job)),
     }
 

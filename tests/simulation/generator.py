@@ -10,6 +10,7 @@ strikes a share (`rate`) of the calls in its scope between its start and its end
   hang          calls get their replies only when the defect ends
   leak, stuck   a release is confirmed, but the key stays locked for its lease, or for good
   lose          the lock is gone at its release
+  long_lease    every lease lasts longer than the client asked for, `by` this much
   two_holders   a held key is granted again
   no_reconnect  every call fails once the connection has been cut
 """
@@ -210,7 +211,31 @@ def recovery_case(draw, seed):
     return case
 
 
+def excuse_case(draw, seed):
+    """A fault that explains less than it seems to."""
+    job = {"load": {"instances": 3, "clients": 1, "think": "exponential(20ms)"}, "participants": 3,
+           "keys": "one", "hold": "100ms", "wait": draw.choice(["1s", "5s"]), "lease": "2s",
+           "warmup": "0s", "seed": seed, "give_up_after": "30s", "stop": {"duration": f"{LENGTH}s"}}
+    lock, at = draw_lock(draw), draw.uniform(1, 2)
+    always = {"scope": "all", "victims": [], "rate": 1, "start": 0, "end": NEVER}
+    if seed % 4 == 0:
+        fault, lock["fails_over_without_gap"] = {"do": "fail_over", "who": "master"}, True
+        job.update(hold="2ms", keys=draw.choice(["one", "own", "uniform(20)"]))
+    elif seed % 4 == 2:
+        fault, job["lease"] = {"do": "pause", "who": "servers", "for": "250ms"}, "30s"
+        lock["defect"] = {**always, "kind": "lose", "start": at + 0.7, "end": at + 2.7}
+    else:
+        fault = {"do": "kill", "who": "holder"}
+        lock["defect"] = {**always, "kind": "long_lease", "by": 6 if seed % 4 == 1 else NEVER}
+    if seed % 4 == 3:
+        job["keys"], job["load"]["clients"] = draw.choice(["own", "uniform(1000)"]), 3
+    job["faults"] = [{**fault, "at": ms(at)}]
+    return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock})
+
+
 def run_case(draw, seed):
+    if seed % 25 == 4:
+        return excuse_case(draw, seed)
     if seed % 25 in (10, 21):
         return recovery_case(draw, seed)
     if seed % 25 == 17:

@@ -36,7 +36,7 @@ class model_target final : public faults::targets {
   // The old master keeps serving for a while.
   task<void> promote(loop& l) override {
     co_await l.sleep_for(200ms);
-    server_.set_link(link_, faults::link_mode::cut);
+    if (!server_.fails_over_without_gap()) server_.set_link(link_, faults::link_mode::cut);
     co_await l.sleep_for(600ms);
     server_.set_link(link_, faults::link_mode::pass);
   }

@@ -13,6 +13,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       order_(settings.at("order")),
       quota_(settings.at("quota")),
       shards_(settings.value("shards", 1)),
+      fails_over_without_gap_(settings.value("fails_over_without_gap", false)),
       defect_(settings.at("defect")),
       defect_kind_(defect_.is_null() ? "" : defect_.at("kind")),
       random_(seed, 1),
@@ -135,9 +136,8 @@ void model_server::acquire(call& c) {
 void model_server::release(call& c) {
   lock_state& lock = locks_[c.asked.key];
   if (strikes("leak", c) || strikes("stuck", c)) {
-    lock.is_leaked = true;
+    leak(c.asked.key);
     if (defect_kind_ == "stuck") lock.expires = time_point::max();
-    for (call* waiter : lock.waiters) waiter->was_wronged = true;
     return reply(c, nothing{});
   }
   strikes("lose", c) ? reply(c, refusal::not_owner) : reply(c, nothing{});
@@ -150,10 +150,21 @@ void model_server::lease_to(call& c) {
   lock.owner = c.client;
   c.token = ++grants_;
   lock.expires = time_.now() + c.asked.lease;
+  if (defect_kind_ == "long_lease") {
+    const time_point due = std::exchange(lock.expires, lock.expires + seconds_in(defect_.at("by")));
+    time_.at(due, [this, key, expires = lock.expires] {
+      if (locks_[key].owner && locks_[key].expires == expires) leak(key);
+    });
+  }
   time_.at(lock.expires, [this, key] {
     if (locks_[key].owner && locks_[key].expires <= time_.now()) free_key(key);
   });
   reply(c, nothing{});
+}
+
+void model_server::leak(std::uint32_t key) {
+  locks_[key].is_leaked = true;
+  for (call* waiter : locks_[key].waiters) waiter->was_wronged = true;
 }
 
 void model_server::free_key(std::uint32_t key) {

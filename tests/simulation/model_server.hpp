@@ -52,6 +52,7 @@ class model_server {
 
   void set_link(std::uint32_t participant, faults::link_mode mode, duration delay = {});
   void lose_data();
+  bool fails_over_without_gap() const { return fails_over_without_gap_; }
 
   json record() const;
 
@@ -79,6 +80,7 @@ class model_server {
   void acquire(call& c);
   void release(call& c);
   void lease_to(call& c);
+  void leak(std::uint32_t key);
   void free_key(std::uint32_t key);
 
   scheduler& time_;
@@ -87,6 +89,7 @@ class model_server {
   const std::string order_;
   const double quota_;          // acquires per second; 0: none
   const std::uint32_t shards_;  // a fault of the server hits only the first
+  const bool fails_over_without_gap_;
   const json defect_;
   const std::string defect_kind_;
   stats::random_source random_;

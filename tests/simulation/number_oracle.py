@@ -221,8 +221,19 @@ def first_grants(record, fault):
         for c in doubts if abs(c.sent - fault.start) < 0.1 or c.ending == "died") else back
 
 
+def check_lost_keys(record, fault, reported):
+    """The keys that were not granted again, by the load or by the probe."""
+    regained = {c.key for c in record.calls + record.probe_calls
+                if c.operation == "acquire" and c.ending == "done" and c.returned > fault.start}
+    lost = {h.key for h in record.orphans() if h.end == fault.start} - regained
+    yield from outside("keys never granted", reported["keys_never"], len(lost), reported["keys"])
+
+
 def check_recovery(record, run):
     for fault, reported in zip(record.faults, run["faults"], strict=True):
+        yield from check_lost_keys(record, fault, reported)
+        if record.has_gapless_failover and record.rtt < 0.01:
+            yield from outside("recovery", seconds(reported["recovery_ns"]), 0, 0.2)
         if fault not in record.harmful or record.defect or fault.end > record.window:
             continue
         earliest, latest = recovery_bounds(record, fault)

@@ -99,6 +99,7 @@ class Record:
         self.job, self.stalls = case.job, [tuple(stall) for stall in case.stalls]
         self.defect = case.locks[self.lock]["defect"] or {}
         self.shards = case.locks[self.lock].get("shards", 1)
+        self.has_gapless_failover = "fails_over_without_gap" in case.locks[self.lock]
         self.rtt = case.locks[self.lock]["rtt"]
         # Enough to slow a busy key down, but not to make a call fail.
         self.is_delayed = any(f.get("by") == "21ms" or "every" in f
@@ -116,6 +117,10 @@ class Record:
 
     def struck(self, kind):
         return self.defect.get("kind") == kind and self.was_wronged
+
+    def orphans(self):
+        """The holds that ended with the death of their client."""
+        return [h for holds in self.holds.values() for h in holds if h.end == self.death[h.client]]
 
     def _group(self, by_key):
         """The tries of an attempt share their deadline, and further keys join the first."""
