@@ -148,12 +148,13 @@ void unserved_log::granted(const seat_state& s, const event& e) {
 
 // At the grant `e`. A request that was served at once is not one that waited.
 void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
-  const bool is_worth_search = k.users > 1 && e.at_ns - w.open.from_ns > least_unserved_ns;
+  const bool is_worth_search = asking_ > 1 && e.at_ns - w.open.from_ns > least_unserved_ns;
   for (std::uint32_t seat = 0; is_worth_search && seat < seats_.size(); ++seat) {
     const seat_state& s = seats_[seat];
-    if (s.key != &k || s.now != step::asking || e.at_ns - s.since_ns <= prompt_ns) continue;
+    if (s.now != step::asking || e.at_ns - s.since_ns <= prompt_ns) continue;
+    if (s.key != &k && !(&w == &all_ && s.key->is_wanted)) continue;
     e.client = seat / shape_.steps;
-    extend(w, k, e);
+    extend(w, *s.key, e);
   }
   if (w.open.until_ns < e.at_ns) extend(w, k, e);
 }
