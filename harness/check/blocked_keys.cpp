@@ -46,6 +46,8 @@ void blocked_keys::granted(const event& e, bool draining) {
     k.regrants = 0;
   } else if (e.client == k.owner) {
     if (k.regrants < repeated_grants) ++k.regrants;
+    // The previous lease may have expired, and then this grant is no re-entry.
+    if (e.at_ns - k.granted_ns >= lease_ns_ / 5 * 4) k.since_ns = e.at_ns;
   } else {
     const attempt& waiter = attempts_[e.client];
     const std::int64_t idle_ns = e.at_ns - std::max(k.released_ns, waiter.began_ns);

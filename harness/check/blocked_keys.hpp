@@ -30,7 +30,8 @@ struct suspect_key {
 
 class blocked_keys {
  public:
-  blocked_keys(const shared_keys& keys, std::size_t clients) : keys_(keys), attempts_(clients) {}
+  blocked_keys(const shared_keys& keys, std::size_t clients, std::int64_t lease_ns)
+      : lease_ns_(lease_ns), keys_(keys), attempts_(clients) {}
 
   // `draining`: clients start no more attempts.
   void see(const event& e, bool draining);
@@ -71,6 +72,7 @@ class blocked_keys {
   void abandon(const event& e);
   suspect_key describe(std::uint32_t key) const;
 
+  std::int64_t lease_ns_;
   key_map<key_state> keys_;
   std::vector<attempt> attempts_;  // the latest of each client
   std::vector<suspect_key> freed_;

@@ -43,7 +43,7 @@ history_checker::history_checker(const shape& s, const window& w)
       handoffs_(keys_, s.clocks != nullptr),
       waits_({keys_, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
               s.operations}),
-      blocked_(keys_, s.clients),
+      blocked_(keys_, s.clients, s.lease_ns),
       fairness_(keys_),
       attempts_(s.clients),
       uses_(s.clients * s.steps),

@@ -109,6 +109,7 @@ class history_checker {
     std::int64_t least_deadlock_ns = 0;  // see wait_graph
     std::int64_t retry_pause_ns = 0;     // these two as in unserved_log
     bool hides_retries = false;
+    std::int64_t lease_ns = INT64_MAX;
   };
   history_checker(const shape& s, const window& w);
   ~history_checker();

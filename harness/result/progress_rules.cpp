@@ -168,13 +168,6 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
   // An abandoned waiter would have blocked the owner too, so it adds nothing to the allowance.
   check::suspect_key leak = k;
   leak.abandoned = false;
-  // A grant that follows a whole lease without one is no re-entry.
-  for (const check::unserved_interval& i : run_.found.intervals) {
-    if (i.scope == check::unserved_scope::key && i.key == k.key && i.served_ns <= k.granted_ns &&
-        duration{i.served_ns - i.granted_ns} >= run_.job.lease * 4 / 5) {
-      leak.since_ns = std::max(leak.since_ns, i.served_ns);
-    }
-  }
   if (granted <= since(leak) + slowest_handoff ||
       blocked_until < since(leak) + allowance(leak) + 1s) {
     return std::nullopt;
