@@ -27,6 +27,12 @@ std::int64_t usual_release_ns(const result& r) {
   return failed < all ? releases.value_at_quantile((1 - (failed / all)) / 2) : 0;
 }
 
+// The time between two short requests shows nothing, unless more failures lie in between.
+std::int64_t observed_ns(const unserved_interval& i) {
+  const bool was_denied = static_cast<double>(i.denials + i.errors) >= check::least_denials;
+  return was_denied ? i.length_ns() : i.waited_ns;
+}
+
 class interval_judge {
  public:
   interval_judge(const result& r, const progress_rules& rules)
@@ -90,7 +96,7 @@ class interval_judge {
           i.from_ns < outage.until_ns;
       const bool was_silent = is_in_outage && i.refusals == 0;
       if (looks_leaked(i) && !was_silent) {
-        leaked_ns += remainder_ns(i, 0);
+        leaked_ns += std::min(observed_ns(i), remainder_ns(i, 0));
         witnesses += i.refusals + (i.has_many_clients ? 2 : 1);
       }
       if (!may_be_leaked(i)) other_ns += remainder_ns(i, 0);
@@ -116,8 +122,7 @@ class interval_judge {
 
   // Only a fault, or a call in doubt, can keep this interval from being a finding.
   bool is_blockage(const unserved_interval& i) const {
-    const bool was_denied = static_cast<double>(i.denials + i.errors) >= check::least_denials;
-    const std::int64_t ns = was_denied ? i.length_ns() : i.waited_ns;
+    const std::int64_t ns = observed_ns(i);
     const std::int64_t usual_ns = least_unserved_ns + ordinary_delay_ns(i);
     return i.scope != unserved_scope::client && std::min(ns, i.length_ns()) > usual_ns &&
            ns - covered_ns(stalls_, i.from_ns, i.until_ns) > usual_ns;
