@@ -60,7 +60,7 @@ class final_probe {
   task<void> confirm_server_answers();
   bool is_blocked(const outcome<grant>& answer, const check::suspect_key& k) const;
   void record(const check::suspect_key& k, time_point refused_from, std::int64_t served_ns);
-  duration lateness(const check::suspect_key& k, time_point probed) const;
+  duration lateness(const check::suspect_key& k, time_point replied) const;
   void notice_stall();
   bool interrupted() const { return setup_.interrupts != nullptr && *setup_.interrupts > 0; }
 
@@ -205,10 +205,10 @@ void final_probe::record(const check::suspect_key& k, time_point refused_from,
 }
 
 // The lease of a call in doubt starts when it reaches the server, which may be long after it
-// failed.
-duration final_probe::lateness(const check::suspect_key& k, time_point probed) const {
+// failed. `replied`: since when the server has been replying to the probe.
+duration final_probe::lateness(const check::suspect_key& k, time_point replied) const {
   if (!k.abandoned || k.reentered || rules_.overdue(k).state != progress_state::stuck) return 0s;
-  return std::clamp<duration>(probed + rules_.expiry() - rules_.due(k), 0s,
+  return std::clamp<duration>(replied + rules_.expiry() - rules_.due(k), 0s,
                               duration{check::latest_arrival_ns});
 }
 
@@ -218,10 +218,11 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
   const time_point began = loop_.now();
   time_point answered_at = began;
   time_point refused_from = began;
+  std::optional<time_point> replied;
   while (!interrupted()) {
     const time_point sent = loop_.now();
     time_point due = rules_.due(k);
-    if (sent >= due + max_probe_slice) due += lateness(k, began);
+    if (sent >= due + max_probe_slice) due += lateness(k, replied.value_or(sent));
     const duration slice = sent < due ? due - sent : max_probe_slice;
     r.deadline = sent + std::clamp(slice, min_probe_slice, max_probe_slice) + latency_;
     const auto answer = co_await lock.acquire(r);
@@ -242,15 +243,18 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
     }
     if (is_blocked(answer, k)) {
       answered_at = now;
+      if (!replied) replied = now;
       k.blocked_until_ns = to_ns(now);
     } else {
       // The failed call may have taken the lock, and a restarted server renews every session.
       refused_from = now;
+      replied.reset();
       k.since_ns = to_ns(now);
       if (now - answered_at > min_refused_for || rules_.due(k) > limit_) break;
     }
     refused_from = std::max(refused_from, stalled_until_);
-    if (sent >= due && now >= rules_.due(k) + lateness(k, began) + max_probe_slice &&
+    if (sent >= due &&
+        now >= rules_.due(k) + lateness(k, replied.value_or(now)) + max_probe_slice &&
         now - refused_from >= min_refused_for) {
       overdue_.push_back(k);
       record(k, refused_from, 0);

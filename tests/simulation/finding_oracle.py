@@ -241,6 +241,10 @@ def check_names(record, run):
         victims &= set(record.defect["victims"])
     if victims and named and record.defect.get("kind") in ("refuse", "leak", "stuck"):
         names = {f.get(scope) for f in named + run["verdict"]["progress"]["keys"]}
+        for f in (f for f in named if scope == "client" and f["kind"] == "blocked_key"):
+            waiters = {r.client for r in record.requests_for[f["key"]].during(f["from_s"], f["until_s"])
+                       if r.was_wronged}
+            names |= waiters if len(waiters) > 1 else set()  # nobody can tell them from their key
         if not victims & names and all(f["kind"] != "outage" for f in named):
             yield f"wrong name: {scope} {victims} was not served, but {named[0]['text']}"
 
