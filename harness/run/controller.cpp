@@ -428,7 +428,7 @@ std::string run_controller::load_failure() const {
 // A silence caused by the job itself is intended, and so is the time that the clients then need to
 // recover.
 bool run_controller::server_is_lost() const {
-  if (watch_->server_silent() <= job_.give_up_after) return false;
+  if (!watch_->server_is_silent_for(job_.give_up_after)) return false;
   const time_point disturbed = faults_.last_active();
   return disturbed == time_point::min() || loop_.now() - disturbed > job_.give_up_after;
 }

@@ -72,7 +72,27 @@ duration watch::server_silent() const {
   return loop_.now() - from_ns(reached_ns);
 }
 
+bool watch::server_is_silent_for(duration limit) const {
+  constexpr int conclusive_failures = 5;
+  const bool is_conclusive = silence_.failures >= conclusive_failures;
+  return server_silent() > limit + (is_conclusive ? duration{} : silence_.idle);
+}
+
+void watch::note_requests() {
+  const duration passed = loop_.now() - std::max(went_, std::exchange(looked_at_, loop_.now()));
+  const std::int64_t reached_ns = collector_.latest(&gauges::reached_ns);
+  const std::int64_t failed_ns = collector_.latest(&gauges::failed_ns);
+  if (reached_ns != silence_.reached_ns) {
+    silence_ = {reached_ns, failed_ns};
+  } else if (std::exchange(silence_.failed_ns, failed_ns) != failed_ns) {
+    ++silence_.failures;
+  } else if (collector_.sum(&gauges::in_flight) == 0) {
+    silence_.idle += passed;
+  }
+}
+
 void watch::look(phase now, double elapsed_s, double fraction) {
+  if (now == phase::warming_up || now == phase::measuring) note_requests();
   if (setup_.on_progress) show_progress(now, elapsed_s, fraction);
   if (setup_.on_live && known_ != nullptr && loop_.now() - live_at_ >= live_every) show_live(now);
 }

@@ -33,6 +33,8 @@ class watch {
   // Time since a server last answered although it was asked. Failures count only if no answer came
   // since: a long wait for a lock is no failure.
   duration server_silent() const;
+  // Time without any request counts only after several failures.
+  bool server_is_silent_for(duration limit) const;
 
   // Stops reading the server's counters. Called last, and may be called again.
   task<void> end();
@@ -40,6 +42,7 @@ class watch {
 
  private:
   task<void> count_on_server(resource_meter& resources);
+  void note_requests();
   void show_progress(phase now, double elapsed_s, double fraction);
   void show_live(phase now);
 
@@ -57,6 +60,13 @@ class watch {
   std::int64_t granted_before_ = 0;
   time_point granted_before_at_;
   time_point live_at_;
+  time_point looked_at_;
+  struct silence {
+    std::int64_t reached_ns = 0;  // the last reply
+    std::int64_t failed_ns = 0;
+    int failures = 0;  // at most one for each look
+    duration idle{};
+  } silence_;
   server_counters server_before_;
   server_counters server_;
 };

@@ -119,6 +119,12 @@ def judge(played):
         return [f"no result: status {played.status}: {played.text[-300:]}"], []
     problems, expectations = list(check_text(played)), []
     for record, run in played.runs:
+        if record.job.get("give_up_after") == "1s":
+            is_lost = record.defect["end"] > 1000
+            if is_lost != (run["run"]["status"] == "server_lost"):
+                problems.append(f"ending: {run['conclusion']['headline']}")
+            if is_lost:
+                continue
         expected = expected_findings(record)
         expectations.append(expected)
         problems += check_numbers(record, run)

@@ -233,7 +233,20 @@ def excuse_case(draw, seed):
     return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock})
 
 
+def sparse_case(draw, seed):
+    """Requests are further apart than `give_up_after`, and one of them fails, or all later ones."""
+    job = {"load": {"instances": 1, "clients": 1, "think": "1500ms"}, "give_up_after": "1s",
+           "keys": "unique", "hold": "2ms", "retry": "none", "warmup": "0s", "seed": seed,
+           "stop": {"duration": f"{LENGTH}s"}}
+    defect = {**draw_defect(draw, ("error", "unavailable")), "scope": "all", "rate": 1, "start": 1.8,
+              "end": NEVER if seed % 200 < 100 else 3.4}
+    return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job,
+                {LOCK: {**draw_lock(draw), "defect": defect}})
+
+
 def run_case(draw, seed):
+    if seed % 100 == 55:
+        return sparse_case(draw, seed)
     if seed % 25 == 4:
         return excuse_case(draw, seed)
     if seed % 25 in (10, 21):
