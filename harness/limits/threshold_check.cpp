@@ -56,6 +56,14 @@ double stall_allowance_ns(const report::json& content) {
   return (1e9 * marked_s) + longest_ns;
 }
 
+// The arrivals of a stall queue up, and only the keys' spare time shortens that queue. An unfair
+// lock can keep one of them waiting until it is empty.
+double backlog_ns(const report::json& content) {
+  if (report::look(content, {"run", "loop"}) == "closed") return 0;
+  const double held = std::min(0.99, number_in_run(content, {"handoff", "held_share"}));
+  return 1e9 * load_stalls(content).second * held / (1 - held);
+}
+
 // The best value that a quiet host could have given. Nothing if noise could explain any value.
 std::optional<double> best_without_noise(const report::figure& f, double value,
                                          const report::json& content) {
@@ -74,8 +82,8 @@ std::optional<double> best_without_noise(const report::figure& f, double value,
   if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) {
     return std::numeric_limits<double>::infinity();
   }
-  if (f.name == "max" || f.name == "longest_gap" || f.name == "recovery")
-    return value - stall_allowance_ns(content);
+  if (f.name == "max") return value - stall_allowance_ns(content) - backlog_ns(content);
+  if (f.name == "longest_gap" || f.name == "recovery") return value - stall_allowance_ns(content);
   return std::nullopt;
 }
 

@@ -8,7 +8,7 @@ FINDINGS = {"violation", "stuck", "unserved", "errors", "many errors", "lost loc
 # Cases that only one seed in several hundred draws, such as a refusal that ends with a lease.
 RARE_SEEDS = [785, 3185, 4168, 4185, 4585, 10281, 10295, 10336, 11595, 11827, 12088, 12593, 12941,
               13115, 13901, 14062, 14087, 14289, 14406, 14457, 14913, 15206, 15347, 15476, 15587,
-              16725, 18113, 30877, 31048, 31109, 31383, 31619, 43272, 43453, 44122, 46587, 47759]
+              16725, 18113, 30877, 31048, 31109, 31383, 31619, 43272, 43453, 44122, 46587, 47759, 51356]
 
 
 class Commands(unittest.TestCase):
