@@ -250,7 +250,7 @@ TEST(participants, that_are_stopped_at_the_end_are_woken) {
   EXPECT_LT(r.found.grants_by_client[6], r.found.grants_by_client[0]);
   EXPECT_FALSE(r.verdict.valid) << "no fault of the job stopped it";
   ASSERT_FALSE(r.marks.empty());
-  EXPECT_EQ(r.marks.back().kind, "stood_still");
+  EXPECT_EQ(std::ranges::max(r.marks, {}, &run::mark::for_s).kind, "stood_still");
 }
 
 // Nobody reads the participant's buffer for a long time, so it stops reporting events.
