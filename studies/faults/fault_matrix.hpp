@@ -34,7 +34,7 @@ struct fault_cell {
   std::uint64_t among_others = 0;    // of these, not involving the hold that a fault hit
   std::uint64_t stale_accesses = 0;  // by the guard: accesses that a fence would have refused
   bool fenced = false;               // the lock has fencing tokens for that
-  // After the last fault of each run; nothing if no grant followed.
+  // The slowest of each run; nothing if no grant followed.
   std::vector<std::optional<std::int64_t>> recoveries_ns;
   bool has_upper_bounds = false;  // among recoveries_ns
   std::string theory;          // "1.5 s: the rest of the lease of 2 s"; empty: none

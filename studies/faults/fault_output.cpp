@@ -200,9 +200,9 @@ void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::st
     }
     if (is_page) {
       matrices.add(
-          {"Each cell has the result and the recovery: the time from the fault to the next "
-           "grant. Timelines omit holds that began before the measurement, except around a "
-           "violation.",
+          {"Each cell has the result and the recovery: the longest time from a fault until its "
+           "keys were granted again. Timelines omit holds that began before the measurement, "
+           "except around a violation.",
            text_role::note});
     }
   }
