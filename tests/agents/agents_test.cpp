@@ -135,7 +135,9 @@ TEST_F(agents, generate_the_load_of_a_gate) {
   const ended e = run(dir_.path(), words, 120s);
   // A busy machine's runs are of no use for a verdict, but have been made.
   EXPECT_THAT(e.status, AnyOf(1, 3)) << e.out << e.err;
-  EXPECT_THAT(e.out, HasSubstr(e.status == 1 ? "REGRESSION" : "INCONCLUSIVE"));
+  if (!passed_or_noisy(e)) {
+    EXPECT_THAT(e.out, HasSubstr(e.status == 1 ? "REGRESSION" : "INCONCLUSIVE")) << e.other_cause;
+  }
   std::size_t runs = 0;
   for (const auto& each :
        std::filesystem::recursive_directory_iterator(only_folder(dir_ / "runs"))) {

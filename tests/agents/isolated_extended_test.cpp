@@ -98,7 +98,11 @@ TEST_F(isolated, an_outage_stops_all_agents) {
                          "outage --on local:redis --duration 4s --set warmup=0s --set lease=1s "
                          "--set faults.1.at=1s --set faults.1.for=1s --set faults.1.do=cut");
   EXPECT_GE(r["faults"][0]["recovery_ns"], 900'000'000);
-  EXPECT_GE(r["longest_gap"]["length_ns"], 900'000'000);
+  double gap_s = r["longest_gap"]["length_ns"].get<double>() / 1e9;
+  for (const auto& mark : r["marks"]) {  // the gap leaves out the host's stalls
+    if (mark["kind"] == "stood_still") gap_s += mark["for_s"].get<double>();
+  }
+  EXPECT_GE(gap_s, 0.9);
   EXPECT_THAT(r["verdict"]["errors"].dump(), HasSubstr("agent agent-2 on host-2: "));
 }
 

@@ -104,12 +104,13 @@ TEST_F(participants_on_redis, a_dead_holders_lock_comes_back_with_its_lease) {
   EXPECT_EQ(r.violations(), 0u);
   EXPECT_EQ(r.found.guard->lost_updates, 0u);
   EXPECT_EQ(r.found.orphaned, 1u);
-  // Less the time for which a busy machine let nobody run.
-  EXPECT_GE(r.found.longest_gap_ns + r.self.frozen.longest_ns, 1'300'000'000);
+  // Unlike longest_gap_ns, this includes the host's stalls.
+  const std::int64_t gap_ns = std::ranges::max(r.found.gaps, {}, &run::gap::length_ns).length_ns;
+  EXPECT_GE(gap_ns, 1'300'000'000);
   // On a busy machine, all clients also wait for a core.
   EXPECT_LE(r.found.longest_gap_ns, 2'100'000'000 + 2 * r.hiccup.max_ns());
   EXPECT_GT(r.found.longest_orphaned_ns, 1'100'000'000);
-  EXPECT_LE(r.found.longest_orphaned_ns, r.found.longest_gap_ns + r.self.frozen.longest_ns);
+  EXPECT_LE(r.found.longest_orphaned_ns, gap_ns);
 }
 
 // A holder that is stopped past its lease and resumes unaware: detected by the intervals of the

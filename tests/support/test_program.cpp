@@ -189,7 +189,7 @@ nlohmann::json marks_but_stalls(const nlohmann::json& run) {
   nlohmann::json left = nlohmann::json::array();
   for (const auto& mark : run.at("marks")) {
     const std::string kind = mark.at("kind");
-    if (kind != "stood_still" && kind != "machine_suspended") left.push_back(mark);
+    if (!kind.ends_with("stood_still") && kind != "machine_suspended") left.push_back(mark);
   }
   return left;
 }
