@@ -56,12 +56,20 @@ double stall_allowance_ns(const report::json& content) {
   return (1e9 * marked_s) + longest_ns;
 }
 
-// The arrivals of a stall queue up, and only the keys' spare time shortens that queue. An unfair
-// lock can keep one of them waiting until it is empty.
+// The arrivals of a stall queue up, and only the spare time of the busiest key shortens its queue.
+// An unfair lock can keep one of them waiting until it is empty.
 double backlog_ns(const report::json& content) {
   if (report::look(content, {"run", "loop"}) == "closed") return 0;
-  const double held = std::min(0.99, number_in_run(content, {"handoff", "held_share"}));
-  return 1e9 * load_stalls(content).second * held / (1 - held);
+  double attempts = 0;
+  for (const report::json& key : report::look(content, {"waits", "keys"})) {
+    attempts = std::max(attempts, number_in_run(key, {"attempts"}));
+  }
+  const double turn_ns = number_in_run(content, {"durations", "hold", "mean_ns"}) +
+                         number_in_run(content, {"durations", "release", "p50_ns"});
+  const double stalled_s = load_stalls(content).second;
+  const double awake_ns = 1e9 * (number_in_run(content, {"run", "window_s"}) - stalled_s);
+  const double busy = std::min(0.99, attempts * turn_ns / std::max(1.0, awake_ns));
+  return 1e9 * stalled_s * busy / (1 - busy);
 }
 
 // The best value that a quiet host could have given. Nothing if noise could explain any value.

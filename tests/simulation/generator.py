@@ -244,7 +244,21 @@ def sparse_case(draw, seed):
                 {LOCK: {**draw_lock(draw), "defect": defect}})
 
 
+def backlog_case(draw, seed):
+    """A stall leaves a queue on a key that has little time to spare."""
+    job = {"load": {"instances": 1, "clients": 60, "loop": "open", "rate": "40/s"}, "wait": "20s",
+           "keys": draw.choice(["hotspot(5000, 1, 90%)", "hotspot(20, 1, 90%)"]),
+           "hold": draw.choice(["18ms", "21ms"]), "warmup": "0s", "seed": seed,
+           "stop": {"duration": f"{LENGTH}s"}}
+    lock = {**draw_lock(draw), "rtt": draw.choice([0.0004, 0.002]), "order": "lifo"}
+    start = draw.uniform(1, 3)
+    arguments = ["run", "job.yaml", *TARGET, "--lock", LOCK, "--require", LIMITS["max"]]
+    return Case("run", seed, arguments, job, {LOCK: lock}, [[start, start + 0.8]], ("max", 0.2))
+
+
 def run_case(draw, seed):
+    if seed % 100 == 80:
+        return backlog_case(draw, seed)
     if seed % 100 == 55:
         return sparse_case(draw, seed)
     if seed % 25 == 4:
