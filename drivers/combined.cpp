@@ -100,6 +100,9 @@ class read_write_driver final : public driver {
   task<server_counters> counters(loop& l, time_point deadline) override {
     return writers_->counters(l, deadline);
   }
+  task<server_counters> sample_waits(loop& l, sample_pause pause) override {
+    return writers_->sample_waits(l, std::move(pause));
+  }
   task<std::vector<std::uint64_t>> commits(loop& l, time_point deadline) override {
     return writers_->commits(l, deadline);
   }
@@ -136,6 +139,9 @@ class counted_driver final : public driver {
   std::vector<std::string> permissions() const override { return inside_->permissions(); }
   task<server_counters> counters(loop& l, time_point deadline) override {
     return counting_->counters(l, deadline);
+  }
+  task<server_counters> sample_waits(loop& l, sample_pause pause) override {
+    return counting_->sample_waits(l, std::move(pause));
   }
   task<std::vector<std::uint64_t>> commits(loop& l, time_point deadline) override {
     return inside_->commits(l, deadline);

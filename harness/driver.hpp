@@ -261,6 +261,9 @@ struct demand {
   }
 };
 
+// A limit that a run with fewer clients would keep.
+enum class client_limit : std::uint8_t { none, of_server, of_this_machine };
+
 // A problem that would spoil a run, found before it: one sentence with the problem and its remedy.
 struct finding {
   bool fatal = false;  // false: the run can go on, and the sentence is reported with its result
@@ -268,6 +271,7 @@ struct finding {
   // The server did not allow a check; the sentence says which, and how to allow it. Only `doctor`
   // shows these.
   bool unchecked = false;
+  client_limit exceeds = client_limit::none;
 };
 
 // The server's description of itself, for the run's provenance: ("server.version", "7.0.15"). A
@@ -281,6 +285,7 @@ using description = std::vector<std::pair<std::string, std::string>>;
 // Two groups of counters measure how busy each server is, in microseconds: "cpu_us.SERVER" for a
 // server that runs commands on one thread, and "fsync_us.SERVER" for the time spent syncing its
 // log. "now.connections", "now.subscriptions" and "now.watches" are current levels, not totals.
+// server_work.hpp adds the causes of latency.
 using server_counters = std::map<std::string, std::uint64_t>;
 
 class driver {
@@ -333,6 +338,14 @@ class driver {
   virtual std::uint32_t logins_at_once() const { return logins_in_all; }
 
   virtual task<server_counters> counters(loop& l, time_point deadline) = 0;
+
+  // For a server that keeps no totals of its waits. Samples what the run's requests wait for, and
+  // reports the mean waiting time per second of load (server_work.hpp). `pause` sleeps between two
+  // samples, and returns false to end the sampling. Throws no_server.
+  using sample_pause = std::function<task<bool>(duration)>;
+  virtual task<server_counters> sample_waits(loop&, sample_pause /*pause*/) {
+    co_return server_counters{};
+  }
 
   // The server's count of commits of each key, by request::key, for the lost-update check. Only
   // called for locks with feature::optimistic. For a large key space, returns only the total.

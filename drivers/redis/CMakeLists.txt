@@ -4,6 +4,7 @@ lockmark_library(lm_redis OPTIMIZE O2
   SOURCES admin.cpp inspection/delete_keys.cpp inspection/inspector.cpp protocol/key_names.cpp
     locks/permissions.cpp locks/lock_driver.cpp inspection/preflight.cpp connection/target.cpp
     inspection/deployment_check.cpp connection/dialer.cpp inspection/independence.cpp
+    inspection/latency_causes.cpp
     inspection/primary_poll.cpp inspection/server_census.cpp inspection/server_identity.cpp
     connection/connection.cpp connection/connection_cluster.cpp connection/connection_pool.cpp
     protocol/cluster_map.cpp connection/link.cpp connection/multiplexer.cpp

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <stdexcept>
+#include <string>
 #include <utility>
 
 namespace lockmark {
@@ -16,6 +17,14 @@ struct usage_error : std::runtime_error {
   usage_error(fmt::format_string<First, Others...> sentence, First&& first, Others&&... others)
       : runtime_error(
             fmt::format(sentence, std::forward<First>(first), std::forward<Others>(others)...)) {}
+};
+
+// A job was refused because its clients exceed a limit.
+struct too_many_clients : usage_error {
+  too_many_clients(const std::string& sentence, bool of_this_machine)
+      : usage_error(sentence), is_own_limit(of_this_machine) {}
+
+  bool is_own_limit;  // of the load generator, such as its memory, and not of a server
 };
 
 }  // namespace lockmark

@@ -8,8 +8,10 @@
 #include <charconv>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "harness/base/whole_number.hpp"
+#include "harness/server_work.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -45,7 +47,59 @@ std::optional<int> whole_in(std::string_view text) {
   return value >= 0 ? value : std::nullopt;
 }
 
+std::uint64_t whole_gauge(std::string_view page, const std::string& name, double factor = 1) {
+  const double value = factor * gauge_in(page, name).value_or(0);
+  return value < 1e18 ? static_cast<std::uint64_t>(value) : 0;
+}
+
+// The mean round trip to the peer that completes a majority. 0 for a single member.
+std::uint64_t quorum_round_trip_us(std::string_view page) {
+  const std::string timer = "etcd_network_peer_round_trip_time_seconds";
+  const std::string start = timer + "_count{";
+  std::vector<std::uint64_t> means_us;
+  for (std::string_view rest = page; !rest.empty();) {
+    const std::string_view line = next_line(rest);
+    if (!line.starts_with(start)) continue;
+    const std::string_view peer = label_in(line, "To");
+    const auto name = [&](const char* part) {
+      return fmt::format("{}_{}{{To=\"{}\"}}", timer, part, peer);
+    };
+    const std::uint64_t probes = whole_gauge(page, name("count"));
+    if (probes > 0) means_us.push_back(whole_gauge(page, name("sum"), 1e6) / probes);
+  }
+  std::ranges::sort(means_us);
+  return means_us.empty() ? 0 : means_us[(means_us.size() - 1) / 2];
+}
+
 }  // namespace
+
+void report_member(std::string_view page, const std::string& member, server_counters& to) {
+  if (!gauge_in(page, "etcd_server_is_leader")) return;
+  const auto timed = [&](const std::string& timer, server_work work) {
+    work.server = member;
+    work.events = whole_gauge(page, timer + "_count");
+    work.total_us = whole_gauge(page, timer + "_sum", timer.ends_with("_seconds") ? 1e6 : 1e3);
+    report_work(to, work);
+  };
+  timed("etcd_disk_wal_fsync_duration_seconds",
+        {work_kind::log_sync, work_effect::delays_writes, "the log sync"});
+  timed("etcd_disk_backend_commit_duration_seconds", {.name = "the sync of the database file"});
+  timed("etcd_disk_backend_defrag_duration_seconds", {.name = "a defragmentation"});
+  timed("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", {.name = "a compaction"});
+  if (whole_gauge(page, "etcd_server_is_leader") == 1) {
+    report_work(to, {.kind = work_kind::replication,
+                     .effect = work_effect::delays_writes,
+                     .name = "the round trip between the members",
+                     .server = member,
+                     .events = whole_gauge(page, "etcd_server_proposals_committed_total"),
+                     .each_us = quorum_round_trip_us(page)});
+  }
+  report_items(to, "revisions", whole_gauge(page, "etcd_debugging_mvcc_current_revision"));
+  if (const std::uint64_t quota = whole_gauge(page, "etcd_server_quota_backend_bytes"); quota > 0) {
+    report_storage(to, whole_gauge(page, "etcd_mvcc_db_total_size_in_use_in_bytes"), quota,
+                   whole_gauge(page, "etcd_debugging_mvcc_compact_revision") > 0);
+  }
+}
 
 metrics_page read_page(std::string_view answer) {
   metrics_page page;

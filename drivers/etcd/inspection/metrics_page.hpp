@@ -33,6 +33,9 @@ task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port mem
 // kind. The total leaves out Maintenance calls: no lock makes them, but the quota check does.
 server_counters counters_in(std::string_view page);
 
+// The causes of latency on a member's page; see harness/server_work.hpp.
+void report_member(std::string_view page, const std::string& member, server_counters& to);
+
 // The value of a metric without labels.
 std::optional<double> gauge_in(std::string_view page, std::string_view name);
 

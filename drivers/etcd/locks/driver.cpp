@@ -134,6 +134,7 @@ class etcd_driver final : public driver {
       const metrics_page page =
           co_await fetch_metrics(l, wire, member, optional_deadline(l.now(), deadline));
       for (const auto& [name, value] : counters_in(page.text)) sum[name] += value;
+      report_member(page.text, to_string(member), sum);
       const auto watches = gauge_in(page.text, "etcd_debugging_mvcc_watcher_total");
       if (watches && *watches < 1e12) sum["now.watches"] += static_cast<std::uint64_t>(*watches);
       const auto syncing_s = gauge_in(page.text, "etcd_disk_wal_fsync_duration_seconds_sum");

@@ -9,6 +9,7 @@
 #include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/group.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
+#include "drivers/mysql/inspection/latency_causes.hpp"
 #include "drivers/mysql/inspection/privileges.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "harness/base/strings.hpp"
@@ -32,7 +33,10 @@ constexpr std::string_view counters_query =
     "'Com_rollback','Com_kill','Innodb_row_lock_waits','Innodb_row_lock_time','Innodb_deadlocks',"
     "'Innodb_os_log_fsyncs','Bytes_received','Bytes_sent','Connections','Aborted_clients',"
     "'Com_insert','Com_replace','Com_delete','Com_begin','Com_do','Com_set_option',"
-    "'Threads_connected')";
+    "'Threads_connected','Innodb_history_list_length','wsrep_flow_control_recv',"
+    "'wsrep_flow_control_paused_ns','Rpl_semi_sync_master_tx_waits',"
+    "'Rpl_semi_sync_master_tx_wait_time','Rpl_semi_sync_source_tx_waits',"
+    "'Rpl_semi_sync_source_tx_wait_time')";
 
 // Keys whose commits are asked for by one statement.
 constexpr std::uint32_t counted_at_once = 1000;
@@ -160,7 +164,17 @@ task<server_counters> table_driver::counters(loop& l, time_point deadline) {
     const answer metric = co_await server.query(deadlocks_query, deadline);
     if (const auto total = whole_number(metric.scalar())) totals["innodb_deadlocks"] = *total;
   }
+  for (const char* name : {"commands", "cmd.select"}) {
+    if (totals.contains(name)) totals[name] -= std::min(totals[name], sampling_queries_);
+  }
+  report_status(status, totals);
   co_return totals;
+}
+
+task<server_counters> table_driver::sample_waits(loop& l, sample_pause pause) {
+  if (lifecycle_.balanced()) co_return server_counters{};
+  inspector server{l, *way_};
+  co_return co_await sample_threads(l, server, std::move(pause), sampling_queries_);
 }
 
 // REQUIRES: a table with a column `value`.

@@ -42,6 +42,7 @@ class table_driver : public driver {
   task<void> wipe(loop& l, time_point deadline) override;
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop& l, time_point deadline) override;
+  task<server_counters> sample_waits(loop& l, sample_pause pause) override;
   task<std::vector<std::uint64_t>> commits(loop& l, time_point deadline) override;
 
  protected:
@@ -53,6 +54,7 @@ class table_driver : public driver {
   table table_;
   std::unique_ptr<route> way_;  // shared by all sessions
   table_lifecycle lifecycle_;
+  std::uint64_t sampling_queries_ = 0;  // the server counts them, but they are not the load
   concerns concerns_;
   maker make_;
 };

@@ -26,6 +26,35 @@ constexpr std::array counter_names{"transactions_committed", "transactions_rolle
                                    "rows_deleted",           "deadlocks",
                                    "now.connections"};
 
+// Vacuum removes these, unless an old transaction or a replication slot still needs them.
+constexpr const char* dead_rows_query =
+    "SELECT coalesce(sum(pg_stat_get_dead_tuples(oid)), 0) FROM pg_class"
+    " WHERE relkind = 'r' AND relname LIKE '%lockmark%'";
+
+// A user needs no privilege to see their own sessions. A COMMIT does not name the run's table.
+constexpr const char* backends_query =
+    "SELECT lower(wait_event_type || ':' || wait_event), count(*) FROM pg_stat_activity"
+    " WHERE state = 'active' AND wait_event IS NOT NULL AND usename = session_user"
+    " AND (application_name LIKE 'lockmark%' OR query LIKE '%lockmark%' OR query ILIKE 'commit%')"
+    " GROUP BY 1";
+
+constexpr auto wait_events = std::to_array<sql::wait_state>({
+    {"io:wal", work_kind::log_sync, "the log sync"},
+    {"lwlock:walwrite", work_kind::log_sync, "the log sync"},
+    {"ipc:syncrep", work_kind::replication, "waiting for a synchronous standby"},
+    {"lock:relation", work_kind::other_clients, "a table lock"},
+    {"io:datafile", work_kind::background, "reading and writing data files"},
+});
+
+task<sql::wait_sample> count_backends(loop& l, control_connection& c) {
+  const answer events = co_await c.try_query(backends_query, l.now() + sql::wait_sample_timeout);
+  if (!events.done()) co_return std::nullopt;
+  sql::wait_sample::value_type counts;
+  for (const auto& [event, count] : read_settings(events))
+    counts[event] = whole_number(count).value_or(0);
+  co_return counts;
+}
+
 // What is on the disk when the server says that a transaction is committed. Empty: unknown.
 std::string_view durability_of(const description& said) {
   const auto setting = [&said](std::string_view name) -> std::string_view {
@@ -77,7 +106,13 @@ task<server_counters> read_counters(control_connection& c, time_point deadline) 
   const std::string wal =
       co_await c.try_value("SELECT (pg_current_wal_lsn() - '0/0'::pg_lsn)::bigint", deadline);
   if (const auto bytes = whole_number(wal)) totals["wal_bytes"] = *bytes;
+  const std::string dead = co_await c.try_value(dead_rows_query, deadline);
+  if (const auto rows = whole_number(dead)) report_items(totals, "dead rows", *rows);
   co_return totals;
+}
+
+task<server_counters> sample_backends(loop& l, control_connection& c, driver::sample_pause pause) {
+  return sql::sample_states(l, wait_events, [&] { return count_backends(l, c); }, std::move(pause));
 }
 
 }  // namespace lockmark::postgres

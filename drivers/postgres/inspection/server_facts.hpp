@@ -2,10 +2,13 @@
 #pragma once
 
 #include "drivers/postgres/connection/control_connection.hpp"
+#include "drivers/sql/wait_sampler.hpp"
 
 namespace lockmark::postgres {
 
 task<description> describe_server(control_connection& c, time_point deadline);
 task<server_counters> read_counters(control_connection& c, time_point deadline);
+// Implements driver::sample_waits().
+task<server_counters> sample_backends(loop& l, control_connection& c, driver::sample_pause pause);
 
 }  // namespace lockmark::postgres

@@ -194,6 +194,14 @@ task<server_counters> lock_driver::counters(loop& l, time_point deadline) {
   co_return co_await read_counters(c, deadline);
 }
 
+task<server_counters> lock_driver::sample_waits(loop& l, sample_pause pause) {
+  control_connection c{l, *way_, nullptr};
+  co_await c.connect(l.now() + sql::wait_sample_timeout);
+  // Behind a pooler, the samples would compete with the load for its connections.
+  if (c.link().is_pooled()) co_return server_counters{};
+  co_return co_await sample_backends(l, c, std::move(pause));
+}
+
 std::vector<lock_kind> kinds() {
   return with_connections(sql::connection_modes, {advisory(), advisory_shared(), advisory_xact(),
                                                   for_update(), unique_key(), lease_row()});

@@ -38,6 +38,7 @@ class lock_driver : public driver {
   task<void> wipe(loop& l, time_point deadline) override;
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop& l, time_point deadline) override;
+  task<server_counters> sample_waits(loop& l, sample_pause pause) override;
 
  private:
   // What this object's prepare() has created. `unknown`: it has not run since the last wipe().

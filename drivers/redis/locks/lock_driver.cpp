@@ -10,6 +10,7 @@
 
 #include "drivers/redis/inspection/delete_keys.hpp"
 #include "drivers/redis/inspection/inspector.hpp"
+#include "drivers/redis/inspection/latency_causes.hpp"
 #include "drivers/redis/inspection/preflight.hpp"
 #include "drivers/redis/locks/permissions.hpp"
 #include "drivers/redis/locks/watchdog.hpp"
@@ -336,6 +337,12 @@ class redis_driver final : public driver {
     add_levels(stats, counted);
     if (const auto cpu_us = main_thread_cpu_us(stats))
       counted["cpu_us." + to_string(server.address())] = *cpu_us;
+    if (!has_counters_) co_return;
+    const std::string address = to_string(server.address());
+    report_info(stats, commandstats, address, counted);
+    const reply slow_log = co_await server.ask(deadline, "SLOWLOG", "GET", "64");
+    slow_logs_[address].add(slow_log);
+    slow_logs_[address].report(address, counted);
   }
 
   task<void> counters_at(loop& l, connection& c, std::size_t place, time_point deadline,
@@ -360,6 +367,7 @@ class redis_driver final : public driver {
   const recipe recipe_;
   std::vector<place_state> known_;  // by place
   demand load_;
+  std::map<std::string, slow_log_totals> slow_logs_;  // by address
   // Stays false once a server has withheld its counters: a partial sum would give wrong
   // differences.
   bool has_counters_ = true;

@@ -8,6 +8,7 @@
 
 #include "drivers/zookeeper/connection/four_letter.hpp"
 #include "drivers/zookeeper/inspection/preflight.hpp"
+#include "harness/server_work.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -49,6 +50,23 @@ finding word_unavailable(std::string_view what, std::string_view word) {
   return {
       .sentence = fmt::format("{} could not be read: add {} to 4lw.commands.whitelist", what, word),
       .unchecked = true};
+}
+
+// Since 3.6, `mntr` has the count and the sum in milliseconds of each timer.
+void report_timers(std::map<std::string, std::uint64_t> mntr, const std::string& server,
+                   server_counters& to) {
+  const auto report = [&](const std::string& timer, work_kind kind, work_effect effect,
+                          const char* name) {
+    if (!mntr.contains("zk_cnt_" + timer)) return;
+    report_work(
+        to, {kind, effect, name, server, mntr["zk_cnt_" + timer], 1000 * mntr["zk_sum_" + timer]});
+  };
+  report("fsynctime", work_kind::log_sync, work_effect::delays_writes, "the log sync");
+  report("quorum_ack_latency", work_kind::replication, work_effect::delays_writes,
+         "waiting for a quorum of the members");
+  report("jvm_pause_time_ms", work_kind::background, work_effect::stalls_server,
+         "a pause of the JVM");
+  if (mntr.contains("zk_znode_count")) report_items(to, "nodes", mntr["zk_znode_count"]);
 }
 
 }  // namespace
@@ -105,7 +123,9 @@ task<server_counters> read_counters(loop& l, servers where, time_point deadline)
   server_counters sum;
   const auto answers = co_await ask_all(l, where.hosts, "mntr", deadline);
   for (std::size_t server = 0; server < answers.size(); ++server) {
-    for (const auto& [name, value] : numbers_in(answers[server].text, "\t")) {
+    const auto mntr = numbers_in(answers[server].text, "\t");
+    report_timers(mntr, to_string(where.hosts[server]), sum);
+    for (const auto& [name, value] : mntr) {
       if (name == "zk_sum_fsynctime")
         sum["fsync_us." + to_string(where.hosts[server])] = 1000 * value;
       if (name == "zk_num_alive_connections") sum["now.connections"] += value;

@@ -1,0 +1,62 @@
+// How every backend reports the causes of latency inside its servers.
+//
+// A driver adds these reports to its counters, and says only what the server did. The harness
+// decides whether that explains a wait (harness/result/server_causes.hpp). A name is a fixed phrase
+// or the name of a command. It never contains a key, an argument or SQL text.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "harness/driver.hpp"
+
+namespace lockmark {
+
+enum class work_kind : std::uint8_t { other_clients, log_sync, replication, background };
+
+enum class work_effect : std::uint8_t {
+  stalls_server,  // every request waits while it runs
+  delays_writes,  // each request that writes waits for it once
+  sampled_wait,   // the total is the time for which the run's own requests waited for it
+};
+
+struct server_work {
+  work_kind kind = work_kind::background;
+  work_effect effect = work_effect::stalls_server;
+  std::string name{};    // a noun phrase: "the log sync", "HGETALL"
+  std::string server{};  // keeps the reports of several servers apart
+  // Totals since the server started, and the usual length. Any two of them give the third.
+  std::uint64_t events = 0;
+  std::uint64_t total_us = 0;
+  std::uint64_t each_us = 0;
+};
+
+// These reports are counters whose names start with the first prefix. A counter with the second
+// prefix is no total, so its last value counts instead of its growth.
+inline constexpr std::string_view report_prefix = "report.";
+inline constexpr std::string_view last_value_prefix = "report.last.";
+
+inline void report_work(server_counters& to, const server_work& work) {
+  const std::string id = std::to_string(static_cast<int>(work.kind)) +
+                         std::to_string(static_cast<int>(work.effect)) + work.name + "@" +
+                         work.server;
+  to["report.events." + id] += work.events;
+  to["report.us." + id] += work.total_us;
+  if (work.each_us > 0) to["report.last.us." + id] = work.each_us;
+}
+
+// The items that the cluster stores, without their copies. `unit` is a plural, such as "nodes".
+inline void report_items(server_counters& to, const std::string& unit, std::uint64_t count) {
+  to["report.items." + unit] = count;
+}
+
+// The storage of a server that has a quota. `is_trimmed`: it is known to remove old data by itself.
+inline void report_storage(server_counters& to, std::uint64_t bytes, std::uint64_t quota,
+                           bool is_trimmed) {
+  to["report.bytes"] = bytes;
+  to["report.last.free_bytes"] = quota > bytes ? quota - bytes : 0;
+  to["report.last.trimmed"] = is_trimmed ? 1 : 0;
+}
+
+}  // namespace lockmark
