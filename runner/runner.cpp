@@ -23,7 +23,9 @@ namespace {
 // Violations count even if the hypervisor or other programs took CPU time from the run.
 bool was_disturbed(const report::recorded_run& run) {
   const report::row r = report::row_of(run);
-  const auto lost_cpu_time = [](const message& m) { return m.id == "steal" || m.id == "starved"; };
+  const auto lost_cpu_time = [](const message& m) {
+    return m.is(finding_type::steal) || m.is(finding_type::starved);
+  };
   return std::ranges::any_of(r.reasons, lost_cpu_time) && !r.failed();
 }
 
@@ -185,7 +187,7 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   request.check_proxy_is_used = context_.check_proxy_is_used;
   const client_choice choice = size_clients(context_.known, where, request);
   // A table would repeat the note for each of its runs.
-  if (choice.note.starts_with("warning")) {
+  if (choice.are_too_few) {
     clear_progress();
     print_message("lockmark: " + choice.note);
   } else if (!choice.note.empty() && !bar_) {
@@ -194,8 +196,8 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   const std::uint64_t clients = request.job.clients_in_all();
   try {
     return execute(context_.known, where, std::move(request));
-  } catch (const usage_error& e) {
-    if (!choice.was_raised || std::string_view(e.what()).find("fewer") == std::string::npos) throw;
+  } catch (const too_many_clients& e) {
+    if (!choice.was_raised) throw;
     throw usage_error(
         "{}. The load needs {} clients, which can share connections with --connections "
         "'pool(SIZE)'",

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/finding_type.hpp"
+
 namespace lockmark {
 
 enum class language : std::uint8_t { english, chinese };
@@ -20,8 +22,13 @@ struct message {
   std::string id{};  // empty: the only value is the whole sentence
   std::vector<std::string> values;
 
+  finding_type type() const;
+  bool is(finding_type t) const { return type() == t; }
   bool operator==(const message&) const = default;
 };
+
+bool has_finding(const std::vector<message>& all, finding_type t);
+void erase_findings(std::vector<message>& all, finding_type t);
 
 // A clause without a full stop. Of an unknown id, which a newer lockmark has written: the values.
 std::string text_of(const message& m, language in = language::english);

@@ -123,9 +123,8 @@ row merged(std::vector<row> repeats) {
   for (const row& r : every_run) {
     one.add_obligations(r.obligations);
     for (const message& m : r.reasons) {
-      const bool is_of_cluster = m.id.starts_with("cause_") || m.id.starts_with("failover") ||
-                                 m.id == "split_target" || m.id == "read_only";
-      if (is_of_cluster || m.id == "incomplete_because") add_reasons(one.reasons, {m});
+      if (m.is(finding_type::cluster_change) || m.is(finding_type::ended_early))
+        add_reasons(one.reasons, {m});
     }
   }
   merge_progress_and_errors(one, every_run);
@@ -140,7 +139,7 @@ row merged(std::vector<row> repeats) {
   // One run that could have shown a violation is enough.
   if (!std::ranges::all_of(repeats, [](const row& r) { return r.untested.has_value(); })) {
     one.untested.reset();
-    std::erase_if(one.reasons, [](const message& m) { return m.id.starts_with("untested_"); });
+    std::erase_if(one.reasons, [](const message& m) { return is_untested(m.type()); });
   }
   if (repeats.size() < all) {
     one.reasons.push_back(

@@ -21,19 +21,6 @@ std::string text_or_empty(const json& value) {
   return value.is_null() ? "" : value.get<std::string>();
 }
 
-// Older runs have the sentences only.
-std::vector<message> reasons_of_verdict(const json& verdict) {
-  std::vector<message> reasons;
-  if (!verdict.contains("messages")) {
-    for (const json& sentence : verdict.at("reasons")) {
-      reasons.emplace_back(sentence.get<std::string>());
-    }
-    return reasons;
-  }
-  for (const json& m : verdict.at("messages")) reasons.push_back(saved_message(m));
-  return reasons;
-}
-
 // Runs before version 1.4 do not say it.
 std::optional<message> why_untested(const json& verdict) {
   if (!verdict.contains("untested") || verdict.at("untested").is_null()) return std::nullopt;
@@ -80,7 +67,7 @@ std::optional<message> contention_of(const json& content) {
 std::vector<message> reasons_of(const json& content) {
   const json& run = content.at("run");
   const json& verdict = content.at("verdict");
-  std::vector<message> reasons = reasons_of_verdict(verdict);
+  std::vector<message> reasons = verdicts::saved_reasons(content);
   if (!run.at("complete").get<bool>()) {
     const std::string why = headline_of(text_or_empty(run.at("why")));
     const message first =
@@ -146,7 +133,7 @@ void read_progress_and_errors(const json& verdict, row& r) {
   r.progress = progress.at("state");
   if (progress.at("keys").empty()) return;
   // A blocked key is idle for another reason than slow hand-offs or low demand.
-  std::erase_if(r.reasons, [](const message& m) { return m.id.starts_with("held_less_"); });
+  erase_findings(r.reasons, finding_type::idle_key);
   r.progress_note = saved_message(progress.at("keys").at(0).at("message"));
   r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
 }
@@ -183,7 +170,7 @@ row read_row(const json& content) {
   }
   // No column shows lost locks, so they become a footnote.
   for (const verdicts::obligation& o : r.obligations.all()) {
-    if (o.why.id.starts_with("verdict_lost_")) r.reasons.push_back(o.why);
+    if (o.why.is(finding_type::lost_locks)) r.reasons.push_back(o.why);
   }
   // Runs before version 1.14 always checked every key.
   if (const json checked = verdict.value("checked", json());
@@ -191,7 +178,8 @@ row read_row(const json& content) {
     r.partly_checked = r.reasons.emplace_back(saved_message(checked.at("message")));
   }
   // If nothing was measured, the figures have that reason already.
-  if (r.untested && r.untested->id != "untested_nothing") r.reasons.push_back(*r.untested);
+  if (r.untested && !r.untested->is(finding_type::untested_without_attempts))
+    r.reasons.push_back(*r.untested);
   return r;
 }
 

@@ -219,8 +219,8 @@ class brief_entries {
     entry.label = "measurement";
     std::erase(entry.items, "- " + verdict_.reason());
     for (const message& reason : row_.reasons) {
-      const bool is_summarized = (row_.valid || row_.only_noise) && is_generator_limit(reason.id);
-      if (is_summarized || reason.id.starts_with("held_less_"))
+      const bool is_summarized = (row_.valid || row_.only_noise) && is_noise(reason.type());
+      if (is_summarized || reason.is(finding_type::idle_key))
         std::erase(entry.items, "- " + text_of(reason));
     }
     if (has_met_limits_despite_noise()) entry.items.erase(entry.items.begin());

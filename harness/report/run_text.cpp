@@ -226,7 +226,7 @@ json data_of(const json& content, const row& r) {
     data["partly_checked"] = text_of(*r.partly_checked);
   }
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
-  std::erase_if(of_figures, [](const message& m) { return m.id == "some_errors"; });
+  erase_findings(of_figures, finding_type::some_errors);
   // These are in the verdict line and among the marks.
   for (const message& m : cluster_messages(content)) std::erase(of_figures, m);
   // The verdict line has the first stuck key.

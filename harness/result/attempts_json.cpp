@@ -47,8 +47,8 @@ json operations_section(const result& r) {
 
 json burst_section(const result& r) {
   if (r.job.burst == 0) return {};
-  const bool has_ended = r.how == ending::complete &&
-                         std::ranges::count(r.shortfalls, "burst_unfinished", &message::id) == 0;
+  const bool has_ended =
+      r.how == ending::complete && !has_finding(r.shortfalls, finding_type::burst_unfinished);
   return {{"requests", r.job.burst},
           {"per_s", r.job.rate ? number(r.job.rate->per_second()) : json()},
           {"length_ns", has_ended ? json(r.window_ns) : json()}};

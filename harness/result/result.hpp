@@ -153,6 +153,7 @@ struct result {
   // How it ended.
   ending how = ending::failed;
   std::string why;  // a sentence, unless complete
+  std::size_t leftovers_at = std::string::npos;  // where `why` turns to an incomplete clean-up
   std::int64_t started_wall_ns = 0;
   std::int64_t window_start_ns = 0;  // monotonic, like the stamps of `found`
   std::int64_t window_ns = 0;

@@ -53,6 +53,7 @@ json run_section(const result& r) {
   j["status"] = name_of(r.how);
   j["complete"] = complete;
   j["why"] = complete ? json() : text(r.why);
+  j["short_why"] = complete ? json() : text(r.why.substr(0, r.leftovers_at));
   return j;
 }
 
@@ -115,6 +116,7 @@ json verdict_section(const result& r) {
   j["incomplete"] = r.verdict.incomplete;
   j["only_noise"] = r.verdict.only_noise;
   j["bound"] = bound ? json(">=") : json();
+  j["noise"] = noise_section(r);
   j["saturated"] = r.verdict.saturated;
   j["bottleneck"] = bottleneck_section(r);
   j["reasons"] = texts_of(r.verdict.reasons);
@@ -445,7 +447,7 @@ json to_json_while_running(const result& known) {
   json j = to_json(known);
   j["run"]["status"] = "running";
   j["run"]["complete"] = false;
-  j["run"]["why"] = "the run has not ended yet, or was killed";
+  j["run"]["why"] = j["run"]["short_why"] = "the run has not ended yet, or was killed";
   j["run"]["window_s"] = json();
   j["verdict"]["held"] = json();
   j["verdict"]["untested"] = json();

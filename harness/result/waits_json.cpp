@@ -65,6 +65,7 @@ json hang_json(const result& r) {
                     {"waiters", q.waiters}});
   }
   return {{"server_replies", r.server_replied ? json(*r.server_replied) : json()},
+          {"of_client", client_hangs(r)},
           {"text", text_of(describe_hang(r))},
           {"keys", std::move(keys)}};
 }

@@ -135,7 +135,7 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
       std::ranges::count(unplanned, "split_target", &housekeeping::cluster_change::kind) > 0;
   if (!is_still_split && !was_split) return;
   // That message blames the client for locks that another server has.
-  std::erase_if(r.shortfalls, [](const message& m) { return m.id == "locks_not_held"; });
+  erase_findings(r.shortfalls, finding_type::locks_not_held);
   r.shortfalls.push_back({"split_results", {}});
 }
 

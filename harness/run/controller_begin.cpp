@@ -120,6 +120,9 @@ task<void> run_controller::look_ahead(result& r) {
   found.push_back({true, housekeeper_.stop_reason()});
   for (const finding& f : found) {
     if (f.unchecked || f.sentence.empty()) continue;
+    if (f.fatal && f.exceeds != client_limit::none) {
+      throw too_many_clients(f.sentence, f.exceeds == client_limit::of_this_machine);
+    }
     if (f.fatal) throw usage_error(f.sentence);
     r.preflight.push_back(f.sentence);
     if (setup_.on_finding) setup_.on_finding(f.sentence);

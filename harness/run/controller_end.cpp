@@ -161,7 +161,7 @@ task<void> run_controller::discount_housekeeping(result& r, std::uint64_t rounds
 task<void> run_controller::check_cluster(result& r) {
   if (!housekeeper_.has_server()) co_return;
   const bool has_lock_failed =
-      r.violations() > 0 || std::ranges::count(r.shortfalls, "locks_not_held", &message::id) > 0;
+      r.violations() > 0 || has_finding(r.shortfalls, finding_type::locks_not_held);
   if (r.how == ending::complete || (has_lock_failed && r.how != ending::server_lost)) {
     co_await housekeeper_.inspect_again(has_lock_failed);
   }
@@ -260,6 +260,7 @@ task<void> run_controller::wipe(result& r, duration within) {
   leftovers_ = housekeeper_.leftovers(wrong, setup_.target, {setup_.run_id, {}, job_.prefix});
   if (leftovers_.empty()) co_return;
   if (r.how != ending::complete) {
+    r.leftovers_at = r.why.size();
     r.why += "; " + leftovers_;
     co_return;
   }

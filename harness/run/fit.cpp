@@ -38,10 +38,11 @@ void check_memory(const config::job& job) {
       200 * job.clients_in_all() * (config::most_keys_per_attempt(job) - 1);
   const std::uint64_t usable = usable_memory();
   if (needed <= usable) return;
-  throw usage_error(
-      "the job needs at least {} MiB of memory (keys: {}, clients: {}), but the limit on this host "
-      "is {} MiB; use fewer keys or clients",
-      needed >> 20, keys, job.clients_in_all(), usable >> 20);
+  throw too_many_clients(fmt::format("the job needs at least {} MiB of memory (keys: {}, clients: "
+                                     "{}), but the limit on this host "
+                                     "is {} MiB; use fewer keys or clients",
+                                     needed >> 20, keys, job.clients_in_all(), usable >> 20),
+                         true);
 }
 
 void check_steps(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
@@ -118,7 +119,8 @@ std::optional<finding> judge_proxies(std::uint64_t connections, std::uint64_t li
       fmt::format(
           "the fault injection proxies need {} file descriptors (two for each of {} connections), "
           "but the limit is {}; raise the limit (ulimit -Hn) or use fewer clients",
-          needed, connections, limit)};
+          needed, connections, limit),
+      false, client_limit::of_this_machine};
 }
 
 }  // namespace lockmark::run

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <optional>
 
+#include "harness/verdict/earlier_formats.hpp"
 #include "harness/verdict/saved.hpp"
 
 namespace lockmark::verdicts {
@@ -67,10 +68,9 @@ class run_evidence {
 
   bool is_complete() const { return at("/run/complete") == true; }
 
-  // The run's own reason with this id.
-  std::optional<message> reason(std::string_view id) const {
+  std::optional<message> reason(finding_type type) const {
     for (const auto& saved : at("/verdict/messages")) {
-      if (saved.at("id") == id) return saved_message(saved);
+      if (message found = saved_message(saved); found.is(type)) return found;
     }
     return std::nullopt;
   }
@@ -91,20 +91,22 @@ class run_evidence {
     if (is_complete()) return found_.prove(kind::completed, 1);
     const std::string status = at("/run/status");
     std::string why = at("/run/why").is_string() ? at("/run/why") : "the run did not finish";
-    why.erase(std::min({why.find("; clean-up is incomplete"), why.find('\n'), why.size()}));
+    why = at("/run/short_why").is_string() ? at("/run/short_why").get<std::string>()
+                                           : without_leftovers(why);
+    why.erase(std::min(why.find('\n'), why.size()));
     if (status == "running") return found_.leave_open(kind::completed, why);
     if (status == "interrupted") return found_.leave_open(kind::completed, why, status);
     found_.refute(kind::completed, why, status);
   }
 
   void read_target() {
-    const std::optional<message> split = reason("split_results");
+    const std::optional<message> split = reason(finding_type::split_results);
     if (const auto& unproven = at("/cluster/unproven"); unproven.is_string() && !split) {
       found_.leave_open(kind::one_target, {"verdict_unproven_target", {unproven}});
     } else if (split || at("/cluster").is_object()) {
       check(kind::one_target, split);
     }
-    if (at("/client").is_object()) check(kind::same_code, reason("client_changed"));
+    if (at("/client").is_object()) check(kind::same_code, reason(finding_type::client_changed));
   }
 
   // A probe that fails also shows as a violation or as a stuck key.
@@ -138,7 +140,7 @@ class run_evidence {
 
   // It was an outage, or clients waited for a free key for at least half as long as the gap.
   bool gap_had_waiters() const {
-    if (at("/verdict/bottleneck/kind") == "outage") return true;
+    if (stored_.was_outage) return true;
     const auto& share = at("/handoff/idle_while_wanted_share");
     if (!share.is_number()) return count("/counts/refused_deadline") > 0;
     const auto keys = static_cast<double>(count("/run/keys"));
@@ -157,8 +159,7 @@ class run_evidence {
   bool has_long_gap() const {
     const bool is_explained =
         2 * count("/durations/hold/max_ns") > count("/longest_gap/length_ns") ||
-        gap_may_be_idle() || !at("/deadlocks").is_null() ||
-        at("/verdict/bottleneck/message/id") == "bottleneck_second_connection";
+        gap_may_be_idle() || !at("/deadlocks").is_null() || stored_.lacked_connections;
     return !has_intervals() && is_complete() && !is_explained && gap_s() >= 1;
   }
 
@@ -194,8 +195,8 @@ class run_evidence {
       found_.leave_open(kind::progress, saved_message(first.at("message")), first.at("kind"));
     } else if (has_long_gap() && has_failures() && at("/faults").empty()) {
       found_.leave_open(kind::progress, gap_message());
-    } else if (at("/verdict/bottleneck/message/id") == "bottleneck_lease_gaps") {
-      found_.leave_open(kind::progress, saved_message(at("/verdict/bottleneck/message")));
+    } else if (stored_.lease_gaps != nullptr) {
+      found_.leave_open(kind::progress, saved_message(*stored_.lease_gaps));
     } else if (is_complete()) {
       found_.prove(kind::progress, count("/counts/granted"));
     }
@@ -235,7 +236,7 @@ class run_evidence {
     if (of == kind::load_delivered || of == kind::calls_answered || count("/samples") == 0) {
       return first_reason();
     }
-    if (const auto starved = reason("starved")) return *starved;
+    if (const auto starved = reason(finding_type::starved)) return *starved;
     if (of == kind::valid_timings) return first_reason();
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
   }
@@ -385,6 +386,7 @@ class run_evidence {
   }
 
   const nlohmann::ordered_json& content_;
+  const stored_gap_evidence stored_{content_};
   ledger found_;
   const bool has_limits_;
   const std::uint64_t attempts_;
@@ -448,6 +450,15 @@ ledger under_faults(const ledger& of_run) {
     kept.record(std::move(o));
   }
   return kept;
+}
+
+std::vector<message> saved_reasons(const nlohmann::ordered_json& content) {
+  const auto& verdict = content.at("verdict");
+  std::vector<message> reasons;
+  for (const auto& saved : verdict.at(verdict.contains("messages") ? "messages" : "reasons")) {
+    reasons.push_back(saved.is_string() ? message(saved.get<std::string>()) : saved_message(saved));
+  }
+  return reasons;
 }
 
 message saved_message(const nlohmann::ordered_json& saved) {

@@ -23,6 +23,9 @@ void add_conclusion(nlohmann::ordered_json& content, const ledger& limits);
 // errors. It may also end its run, which leaves the scenario undecided.
 ledger under_faults(const ledger& of_run);
 
+// The reasons in the verdict of a run.json. Formats before 1.4 have only sentences.
+std::vector<message> saved_reasons(const nlohmann::ordered_json& content);
+
 // A message as run.json stores it. Throws nlohmann::json::exception.
 message saved_message(const nlohmann::ordered_json& saved);
 

@@ -60,10 +60,6 @@ bool has_no_reason(const obligation& o) {
   return o.why == message("");
 }
 
-bool is_untested(const obligation& o) {
-  return o.why.id.starts_with("untested_");
-}
-
 // A reservation about the job or the machine, which must not hide one about the lock.
 bool is_routine(const obligation& o) {
   if (grade_of(o) != grade::qualified || o.of == kind::progress) return false;
@@ -98,7 +94,7 @@ grade grade_of(const obligation& o) {
 std::string sentence_of(const obligation& o, language in) {
   std::string text = text_of(o.why, in);
   if (has_no_reason(o)) text = text_of({"verdict_not_shown", {std::string(name_of(o.of))}}, in);
-  if (is_untested(o)) text = text_of({"verdict_exclusion_was", {text}}, in);
+  if (is_untested(o.why.type())) text = text_of({"verdict_exclusion_was", {text}}, in);
   // The text about a limit may quote it, with or without its option.
   const bool is_limit = o.subject.starts_with("--");
   const std::string quoted = is_limit ? o.subject.substr(o.subject.find(' ') + 1) : o.subject;
@@ -148,7 +144,7 @@ verdict conclude(ledger obligations) {
   std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
     // "INVALID" says more than "UNDECIDED", unless the lock stopped granting.
     const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown &&
-                         o.why.id != "verdict_stopped_granting";
+                         !o.why.is(finding_type::stopped_granting);
     return std::tuple(grade_of(o), has_no_reason(o), is_open, is_routine(o));
   });
   if (!v.findings_.empty()) {
@@ -165,7 +161,7 @@ lock_state lock_state_of(const ledger& obligations) {
   if (obligations.has(kind::exclusion, state::refuted)) return lock_state::not_held;
   if (obligations.has(kind::progress, state::refuted)) return lock_state::stuck;
   if (const obligation* open = obligations.find(kind::exclusion, state::unknown)) {
-    return is_untested(*open) ? lock_state::not_tested : lock_state::unknown;
+    return is_untested(open->why.type()) ? lock_state::not_tested : lock_state::unknown;
   }
   return obligations.has(kind::exclusion, state::proven) ? lock_state::held : lock_state::unknown;
 }

@@ -156,6 +156,7 @@ client_choice size_clients(const catalogue& known, resolved_target& where, run_r
                     load_phrase(job.operations.empty() ? load.in_bursts : load.sustained, idle))};
   }
   if (fixed_suffice(idle)) return choice;
+  choice.are_too_few = true;
   choice.note = fmt::format(
       "warning: {} client{} cannot deliver {}, so the run will be INVALID; use --clients {}",
       job.clients_in_all(), job.clients_in_all() == 1 ? "" : "s", load_phrase(load.sustained, idle),

@@ -10,6 +10,7 @@ namespace lockmark::cli {
 struct client_choice {
   bool was_raised = false;
   std::string note;  // for the user, before the run; may be empty
+  bool are_too_few = false;
 };
 
 // Raises the clients of the request's job if the job allows that, and otherwise warns if they are

@@ -155,6 +155,7 @@ class recorded_execution {
     } catch (const run::write_error& e) {
       measured.how = run::ending::failed;
       measured.why = e.what();
+      measured.leftovers_at = std::string::npos;
     }
     try {
       return folder_->finish(measured);  // there may still be room for run.json

@@ -24,6 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   assert(counted.empty() || counted.contains("commands"));
   const bool has_maintenance_calls = bytes.find("etcdserverpb.Maintenance") != bytes.npos;
   assert(counted.empty() || has_maintenance_calls || counted.at("commands") == sum);
+  report_member(bytes, "member", counted);
   const auto quota = gauge_in(bytes, "etcd_server_quota_backend_bytes");
   assert(!quota || *quota >= 0);
   assert(labelled_in(bytes, "etcd_server_version", "server_version").size() <= size);

@@ -106,7 +106,8 @@ void run_check::look_at_connections(std::uint64_t used_by_account) {
          fmt::format("{}: the run needs {} connections plus {} for housekeeping, which leaves {} "
                      "for other clients ({}={}, {} in use). Raise {} or use fewer clients",
                      at.shown(), wanted_there(), housekeeping_connections, full ? 0 : limit - total,
-                     name, limit, used, name)});
+                     name, limit, used, name),
+         false, client_limit::of_server});
   }
 }
 
@@ -175,6 +176,7 @@ void run_check::look_at_descriptors() {
       fmt::format("the run needs {} connections, but this process can open only {} files: raise "
                   "the limit (ulimit -n) or use fewer clients",
                   wanted_here(), limit.rlim_cur));
+  found.back().exceeds = client_limit::of_this_machine;
 }
 
 void run_check::look_at_isolation() {

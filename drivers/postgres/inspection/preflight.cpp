@@ -32,8 +32,12 @@ void check_connections(run_check& check, bool pooled) {
   const auto exceeded = [&](std::string_view limit) {
     const std::string problem = fmt::format(
         "the run needs {} connections plus {} for housekeeping, but {}", clients, extra, limit);
-    if (!pooled) return check.fail(problem);
-    check.warn(problem + ". You can ignore this if the pooler's pool size is within that limit");
+    if (pooled) {
+      return check.warn(problem +
+                        ". You can ignore this if the pooler's pool size is within that limit");
+    }
+    check.fail(problem);
+    check.found.back().exceeds = client_limit::of_server;
   };
   const std::uint64_t limit = check.number("max_connections");
   const std::uint64_t taken = check.number("server_used") + check.number("reserved_connections") +
@@ -63,9 +67,11 @@ void check_descriptors(run_check& check) {
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
   if (wanted + others <= limit.rlim_cur) return;
   check.found.push_back(
-      {true, fmt::format("the run needs {} connections, but this process can open only {} files: "
-                         "raise the limit (ulimit -n) or use fewer clients",
-                         wanted, limit.rlim_cur)});
+      {true,
+       fmt::format("the run needs {} connections, but this process can open only {} files: "
+                   "raise the limit (ulimit -n) or use fewer clients",
+                   wanted, limit.rlim_cur),
+       false, client_limit::of_this_machine});
 }
 
 void check_timeout(run_check& check, std::string_view name, std::string_view phase,

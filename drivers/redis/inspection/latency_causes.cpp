@@ -79,18 +79,18 @@ void report_info(std::string_view info, std::string_view commandstats, const std
 // An entry has an id, a time, the microseconds that it took, and the command with its arguments.
 void slow_log_totals::add(const reply& log) {
   const std::int64_t known_id = last_id_;
-  for (const reply& entry : log.elements) {
-    const std::vector<reply>& fields = entry.elements;
-    if (fields.size() < 4 || fields[3].elements.empty() || fields[0].integer <= known_id) continue;
-    last_id_ = std::max(last_id_, fields[0].integer);
-    const std::string name = command_name(fields[3].elements[0].text);
-    const bool is_own = std::ranges::any_of(fields[3].elements, [](const reply& word) {
+  for (const reply& entry : log.parts) {
+    const std::vector<reply>& fields = entry.parts;
+    if (fields.size() < 4 || fields[3].parts.empty() || fields[0].number <= known_id) continue;
+    last_id_ = std::max(last_id_, fields[0].number);
+    const std::string name = command_name(fields[3].parts[0].text);
+    const bool is_own = std::ranges::any_of(fields[3].parts, [](const reply& word) {
       return word.text.find("lockmark") != std::string::npos;
     });
     if (is_own || name.empty() || matches_any(housekeeping_commands, name)) continue;
     ++by_command_[name].events;
     by_command_[name].total_us +=
-        static_cast<std::uint64_t>(std::max<std::int64_t>(0, fields[2].integer));
+        static_cast<std::uint64_t>(std::max<std::int64_t>(0, fields[2].number));
   }
 }
 

@@ -112,7 +112,8 @@ std::optional<finding> judge_crowd(std::string_view server, const crowd& c) {
   return finding{.fatal = true,
                  .sentence = fmt::format("{} allows {} connections and has {} open, but the run "
                                          "needs {} more: raise maxclients or use fewer clients",
-                                         server, c.limit, c.there, c.wanted)};
+                                         server, c.limit, c.there, c.wanted),
+                 .exceeds = client_limit::of_server};
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t wanted, std::uint64_t limit) {
@@ -122,7 +123,8 @@ std::optional<finding> judge_descriptors(std::uint64_t wanted, std::uint64_t lim
       .fatal = true,
       .sentence = fmt::format("the run needs {} connections, but this process can open only {} "
                               "files: raise the limit (ulimit -n) or use fewer clients",
-                              wanted, limit)};
+                              wanted, limit),
+      .exceeds = client_limit::of_this_machine};
 }
 
 std::optional<finding> judge_eviction(std::string_view server, std::string_view policy,

@@ -19,8 +19,13 @@ double within_cell(double share) {
   return share > 0 ? std::min(share, 1.0) : 0;
 }
 
-double interval_position(double tolerances) {
-  return within_cell((tolerances - best_shown) / (worst_shown - best_shown));
+// A wider margin is always drawn at the same place, and the axis beyond the tolerance is scaled to
+// fit.
+double interval_position(double tolerances, double margin) {
+  constexpr double margin_shown = 3;
+  if (tolerances > 1 && margin > 1)
+    tolerances = 1 + ((tolerances - 1) * (margin_shown - 1) / (margin - 1));
+  return (tolerances - best_shown) / (worst_shown - best_shown);
 }
 
 std::string css_percent(double share) {
@@ -40,28 +45,31 @@ json bar_drawing(const cell_bar& bar, double longest) {
 }
 
 json interval_drawing(const cell_interval& interval) {
-  const double low = interval_position(interval.low);
-  return {{"zero", css_percent(interval_position(0))},
-          {"tolerance", css_percent(interval_position(1))},
-          {"left", css_percent(low)},
-          {"width", css_percent(interval_position(interval.high) - low)},
-          {"estimate", css_percent(interval_position(interval.estimate))},
-          {"is_cut_left", std::min(interval.low, interval.estimate) < best_shown},
-          {"is_cut_right", std::max(interval.high, interval.estimate) > worst_shown}};
+  const auto at = [&interval](double x) { return interval_position(x, interval.margin); };
+  return {{"zero", css_percent(at(0))},
+          {"tolerance", css_percent(at(1))},
+          {"margin", css_percent(at(interval.margin))},
+          {"left", css_percent(at(interval.low))},
+          {"width", css_percent(within_cell(at(interval.high)) - within_cell(at(interval.low)))},
+          {"estimate", css_percent(at(interval.estimate))},
+          {"is_cut_left", at(std::min(interval.low, interval.estimate)) < 0},
+          {"is_cut_right", at(std::max(interval.high, interval.estimate)) > 1}};
 }
 
 std::string interval_plot(const cell_interval& interval, std::size_t width) {
   if (width == 0) return "";
-  const auto column = [last = static_cast<double>(width - 1)](double tolerances) {
-    return static_cast<std::size_t>(std::lround(interval_position(tolerances) * last));
+  const auto at = [&interval](double x) { return interval_position(x, interval.margin); };
+  const auto column = [&at, last = static_cast<double>(width - 1)](double tolerances) {
+    return static_cast<std::size_t>(std::lround(within_cell(at(tolerances)) * last));
   };
   std::string plot(width, ' ');
   for (std::size_t c = column(interval.low); c <= column(interval.high); ++c) plot[c] = '-';
+  plot[column(interval.margin)] = ']';
   plot[column(0)] = '|';
   plot[column(1)] = ':';
   plot[column(interval.estimate)] = 'o';
-  if (std::min(interval.low, interval.estimate) < best_shown) plot.front() = '<';
-  if (std::max(interval.high, interval.estimate) > worst_shown) plot.back() = '>';
+  if (at(std::min(interval.low, interval.estimate)) < 0) plot.front() = '<';
+  if (at(std::max(interval.high, interval.estimate)) > 1) plot.back() = '>';
   return plot;
 }
 

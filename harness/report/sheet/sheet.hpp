@@ -61,6 +61,7 @@ struct cell_interval {
   double estimate = 0;
   double low = 0;
   double high = 0;
+  double margin = 1;  // a PASS needs an interval that ends before this
 };
 
 // The interval as `width` characters, for the text of its cell: "  -|-o--  :    ".

@@ -171,6 +171,8 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
       if (clients <= job.clients) throw;
       to.refused_clients = clients * job.instances;
       to.refusal = refusal.what();
+      const auto* const limit = dynamic_cast<const too_many_clients*>(&refusal);
+      to.refused_by_this_machine = limit != nullptr && limit->is_own_limit;
       return std::nullopt;
     }
   };

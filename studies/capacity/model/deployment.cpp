@@ -19,10 +19,7 @@ limit_cause cause_beside_keys(const findings& f, const search_findings& search,
   const bool is_near_full_load = limit_per_s > nearly_all * full.per_s.value;
   if (limit_per_s * cycle_s(f) > nearly_all * static_cast<double>(full.clients)) {
     if (full.refused_clients == 0) return limit_cause::clients;
-    // The load generator's own limits are those on files and memory.
-    const bool is_own_limit = full.refusal.find(" file") != std::string::npos ||
-                              full.refusal.find("memory") != std::string::npos;
-    return is_own_limit ? limit_cause::load_generator : limit_cause::connections;
+    return full.refused_by_this_machine ? limit_cause::load_generator : limit_cause::connections;
   }
   if (full.bottleneck == "pool") return limit_cause::clients;
   if (f.what.in_memory || search.blames_host()) return limit_cause::load_generator;

@@ -139,6 +139,7 @@ struct full_load {
   bool clients_are_fixed = false;     // by the user
   std::uint64_t refused_clients = 0;  // the smallest number that the target refused; 0: none
   std::string refusal;
+  bool refused_by_this_machine = false;
   std::optional<process_test> more_processes;
 
   bool has_shown(process_test::result r) const {

@@ -129,7 +129,7 @@ void add_brief_notes(const std::vector<json>& studies, report::sheet& to) {
     const std::string whose = studies.size() > 1 ? label_of(study) + ": " : "";
     for (const json& note : look(study, {"notes"})) {
       const std::string text = report::shown(note);
-      if (!text.starts_with("Ended early") || !look(study, {"ended_early"}).is_object())
+      if (text != "Ended early: " + text_at(look(study, {"ended_early"}), "why") + ".")
         add(text, whose + text);
     }
   }

@@ -37,8 +37,8 @@ std::string name_in_job(const json& study) {
 
 // A search overloads the lock on purpose.
 bool is_sign_of_overload(const verdicts::obligation& o) {
-  return o.why.id == "verdict_few_granted" || o.why.id == "verdict_saturated" ||
-         o.why.id == "verdict_shut_out" || o.why.id == "verdict_no_grant" ||
+  return o.why.is(finding_type::few_grants) || o.why.is(finding_type::overload) ||
+
          o.cause == "starvation";
 }
 

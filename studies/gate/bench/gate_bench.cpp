@@ -12,6 +12,7 @@
 #include "harness/report/run_text.hpp"
 #include "runner/servers/any_server.hpp"
 #include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/report/outcome_tables.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -26,6 +27,9 @@ void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
   o.candidate_errors = checks.errors().candidate();
   o.resources = checks.resources().result();
   if (o.found.how != gate::decision::pass) o.changes = checks.changes().texts();
+  if (gate::skipped_timings(o.found)) {
+    for (const std::string& text : checks.changes().timing_texts()) o.found.brief_notes[text] = "";
+  }
   const verdicts::verdict v = verdicts::conclude(gate::ledger_of(o));
   for (const verdicts::obligation& found : o.checks.all()) {
     const std::string why = text_of(found.why);
@@ -161,15 +165,23 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
   return done;
 }
 
-// Why a completed run cannot be used; empty if it can. A machine that stalled for a second leaves
-// too few attempts.
-std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side& side) const {
+// The clients sufficed for the baseline, so it is the candidate's own slowness that ties them up.
+bool gate_bench::is_overwhelmed(const report::recorded_run& run, const used_side& side) const {
+  return &side == &candidate_ && may_be_far_slower() && baseline_pace_.is_known() &&
+         gate::only_lacked_clients(run);
+}
+
+bool gate_bench::is_invalid(const report::recorded_run& run, const used_side& side) const {
   // In a pair, host noise is part of the random variation that the test allows for.
   const bool is_noise = plan_.stored.empty() && gate::has_only_noise(run);
   const report::row summary = report::row_of(run);
-  if (summary.fell_short || (!summary.valid && !is_noise)) {
-    return fmt::format("INVALID: {}", gate::reasons_of(run));
-  }
+  return (summary.fell_short || (!summary.valid && !is_noise)) && !is_overwhelmed(run, side);
+}
+
+// Why a completed run cannot be used; empty if it can. A machine that stalled for a second leaves
+// too few attempts.
+std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side& side) const {
+  if (is_invalid(run, side)) return fmt::format("INVALID: {}", gate::reasons_of(run));
   const std::string who = fmt::format("the {}", side.what.name);
   try {
     if (session_) {
@@ -237,7 +249,8 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
   }
   const bool has_many_errors =
       report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
-  if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run)) {
+  if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run) &&
+      !is_overwhelmed(run, side)) {
     spoiled_ = fmt::format("{} is INVALID: {}", whose, gate::reasons_of(run));
   }
   outcome_.is_invalid = spoiled_.has_value();
@@ -267,10 +280,8 @@ report::recorded_run gate_bench::run_candidate(std::uint64_t attempt) {
   }
   report::recorded_run done = run(candidate_, attempt);
   if (!may_be_far_slower() || !baseline_pace_.is_known()) return done;
-  done = gate::with_busy_clients_accepted(std::move(done));
   if (!baseline_pace_.outpaces(done)) return done;
-  const std::string flaw = flaw_of(done, candidate_);
-  if (flaw.empty() || flaw.starts_with("INVALID")) return done;
+  if (is_invalid(done, candidate_) || flaw_of(done, candidate_).empty()) return done;
   return gate::with_bounded_percentiles(std::move(done));
 }
 
@@ -283,6 +294,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   std::uint64_t with_many_errors = 0;
   hangs_in_a_row_ = 0;
   std::string flaw;
+  bool was_invalid = false;
   std::optional<report::recorded_run> usable;
   for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
     report::recorded_run done = is_candidate ? run_candidate(attempt) : run(side, attempt);
@@ -291,10 +303,11 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     const report::row summary = report::row_of(done);
     const bool has_many_errors = done.content.value(many_errors, false);
     if (has_many_errors) ++with_many_errors;
+    was_invalid = is_invalid(done, side);
+    if (session_ && !was_invalid) drop_missing_metrics(done);
     flaw = flaw_of(done, side);
     if (!flaw.empty()) {
-      log_.add_discarded(is_candidate, flaw,
-                         has_many_errors || summary.fell_short || !flaw.starts_with("INVALID"));
+      log_.add_discarded(is_candidate, flaw, has_many_errors || summary.fell_short || !was_invalid);
       continue;
     }
     const bool is_best = summary.failed() || plan_.stored.empty() || !gate::is_bound(done);
@@ -306,9 +319,9 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     if (!is_candidate) baseline_pace_.see(*usable);
     return usable;
   }
-  if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
+  if (!session_ && !was_invalid) throw usage_error(flaw);
   candidate_failed_ = is_candidate && with_many_errors == most_attempts && has_errors_of_its_own();
-  outcome_.is_invalid = !candidate_failed_ && flaw.starts_with("INVALID");
+  outcome_.is_invalid = !candidate_failed_ && was_invalid;
   spoiled_ =
       fmt::format("three consecutive runs of the {} were unusable: {}", side.what.name, flaw);
   return std::nullopt;

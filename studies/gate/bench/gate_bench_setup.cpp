@@ -91,6 +91,7 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
   drop_rare_operations(metrics_, {&baseline, &candidate}, notes_);
   metrics_ = gate::measured_by(metrics_, by_name, candidate, "the candidate");
   metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
+  for (const stored_run& one : plan_.stored) drop_missing_metrics(one.run);
   if (metrics_.empty()) {
     const auto takeover = [](const report::recorded_run& run) {
       return report::shown(report::look(run.content, {"standby", "text"}));
@@ -132,6 +133,22 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
   if (by_server != metrics_.end()) metrics_.erase(by_server);
   if (why != nullptr) {
     notes_.push_back(fmt::format("commands were not compared, because {}", why));
+  }
+}
+
+// On many keys, clients seldom meet, so a block may have no hand-off. That must not keep the gate
+// from deciding on the other metrics.
+void gate_bench::drop_missing_metrics(const report::recorded_run& run) {
+  for (std::size_t index = metrics_.size(); index-- > 0;) {
+    const gate::metric& m = metrics_[index];
+    if (m.is_required || !gate::lacks_events_for(m, run)) continue;
+    notes_.push_back(
+        fmt::format("{} was not compared, because clients waited for each other too rarely",
+                    gate::label_of(m.name)));
+    const auto place = static_cast<std::ptrdiff_t>(index);
+    metrics_.erase(metrics_.begin() + place);
+    if (!stored_medians_.empty()) stored_medians_.erase(stored_medians_.begin() + place);
+    if (session_) session_->drop_metric(index);
   }
 }
 

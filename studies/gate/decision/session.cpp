@@ -302,6 +302,21 @@ bool session::is_dispensable(const metric& m, std::size_t index) const {
          (is_final() && !test_of(m, index)->is_above(0, 0.025));
 }
 
+void session::drop_metric(std::size_t index) {
+  const auto erase_from = [index](auto& list) {
+    if (index < list.size()) list.erase(list.begin() + static_cast<std::ptrdiff_t>(index));
+  };
+  erase_from(metrics_);
+  for (auto* side : {&all_.baseline, &all_.candidate}) {
+    for (round_blocks& r : *side) {
+      for (block& b : r) {
+        erase_from(b.values);
+        erase_from(b.doubts);
+      }
+    }
+  }
+}
+
 bool session::is_settled() const {
   bool all_done = true;
   for (std::size_t index = 0; index < metrics_.size(); ++index) {

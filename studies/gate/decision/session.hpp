@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -59,6 +60,8 @@ struct finding {
   // The percentile falls among attempts that failed, so the side's value is only a bound.
   bool baseline_not_granted = false;
   bool candidate_not_granted = false;
+  bool may_be_larger = false;  // the change is only a lower bound
+  double margin = 0;           // a PASS has to rule out this worsening; 0 if no interval decides
 };
 
 struct conclusion {
@@ -71,6 +74,11 @@ struct conclusion {
   std::size_t pairs = 0;         // runs of the candidate
   std::size_t rounds = 0;        // 0 in results from before there were rounds
   std::size_t stored = 0;        // runs of a stored baseline; 0: there were pairs
+  // The short summary replaces these notes with a shorter text, or omits them if that is empty.
+  std::map<std::string, std::string> brief_notes{};
+
+  // For a note that describes the method, and does not qualify the verdict.
+  void add_method_note(const std::string& note) { brief_notes[notes.emplace_back(note)] = ""; }
 };
 
 class session {
@@ -95,6 +103,9 @@ class session {
   void add(pair p);
   // The same of the candidate alone. REQUIRES: a stored baseline.
   void add(block candidate);
+
+  // Stops comparing a metric. Later blocks must not have it.
+  void drop_metric(std::size_t index);
 
   // If this is false, the caller must restart both sides before the next pair.
   bool is_round_open() const { return is_round_open_; }

@@ -184,9 +184,7 @@ std::string session::why_undecided(const finding& f, std::size_t index) const {
 }
 
 std::string session::why_worse(const finding& f, std::size_t index) const {
-  const bool at_least =
-      std::ranges::any_of(pair_differences(f.of, index, all_), &difference::may_be_higher);
-  const std::string bound = at_least ? "at least " : "";
+  const std::string bound = f.may_be_larger ? "at least " : "";
   std::string why;
   if (f.shown.effect >= 1) {
     why = fmt::format("{}{} times {}", bound, report::times_text(1 + f.shown.effect),
@@ -245,6 +243,9 @@ finding session::find(std::size_t index) const {
   f.suspicious = f.shown.effect > f.of.tolerated;
   f.is_change_known =
       !std::ranges::all_of(pair_differences(f.of, index, all_), &difference::is_unknown);
+  f.may_be_larger =
+      std::ranges::any_of(pair_differences(f.of, index, all_), &difference::may_be_higher);
+  if (!f.of.is_pooled()) f.margin = largest_blind_spot(f.of, is_final());
   f.how = timing_decision(f.of, index);
   if (f.how == decision::inconclusive) {
     f.why = why_undecided(f, index);
@@ -265,7 +266,7 @@ void session::add_finding(std::size_t index, conclusion& c) const {
     return;
   }
   if (is_varying_count && f.how != decision::inconclusive) {
-    c.notes.push_back(fmt::format("{} includes retries and any other traffic on the server",
+    c.add_method_note(fmt::format("{} includes retries and any other traffic on the server",
                                   label_of(f.of.name)));
   }
   if (f.of.is_pooled() && f.how == decision::pass && f.suspicious && f.is_change_known) {
@@ -322,7 +323,7 @@ void session::explain_early_stop(conclusion& c) const {
       return f.of.name == m.name && f.candidate_not_granted;
     };
     const std::string factor = report::times_text(gap_between_sides(m, *large_effect_, all_));
-    c.notes.push_back(fmt::format(
+    c.add_method_note(fmt::format(
         "the gate stopped early, because {} was {} worse in every block "
         "of the candidate than in any of the baseline",
         label_of(m.name),

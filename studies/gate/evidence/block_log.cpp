@@ -51,7 +51,7 @@ bool block_log::blames_candidate_for_hangs(std::uint64_t baseline_calls,
 
 void block_log::amend(conclusion& c) const {
   if (noisy_ > 0 && c.stored == 0) {
-    c.notes.push_back(fmt::format(
+    c.add_method_note(fmt::format(
         "the host was noisy in {} of {} blocks{}; they count, because the random order exposes "
         "both sides to the same noise",
         noisy_, used_,
@@ -72,9 +72,10 @@ void block_log::amend(conclusion& c) const {
   const auto& [baseline, candidate] = discarded_;
   for (const discarded* side : {&baseline, &candidate}) {
     if (side->count == 0) continue;
-    c.notes.push_back(fmt::format("{} of the {}'s blocks {} discarded and measured again ({})",
-                                  side->count, side == &baseline ? "baseline" : "candidate",
-                                  side->count == 1 ? "was" : "were", side->last_flaw));
+    const std::string note = fmt::format("{} of the {}'s blocks {} discarded and measured again",
+                                         side->count, side == &baseline ? "baseline" : "candidate",
+                                         side->count == 1 ? "was" : "were");
+    c.brief_notes[c.notes.emplace_back(fmt::format("{} ({})", note, side->last_flaw))] = note;
   }
   if (hangs_ > 0 && !baseline_has_hung_ && c.how != decision::regression) {
     c.how = decision::inconclusive;

@@ -59,7 +59,7 @@ void record_comparison(decision how, const char* subject, const std::string& tex
 
 // The gate's table has medians, which these findings would seem to contradict.
 bool is_about_one_block(const verdicts::obligation& o) {
-  return o.why.id == "verdict_no_grant" || o.why.id == "verdict_few_granted";
+  return o.why.is(finding_type::few_grants);
 }
 
 }  // namespace

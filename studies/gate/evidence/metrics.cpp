@@ -15,6 +15,7 @@
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
+#include "harness/verdict/run_ledger.hpp"
 #include "studies/gate/decision/counts.hpp"
 #include "studies/gate/decision/latencies.hpp"
 #include "studies/gate/decision/metric_names.hpp"
@@ -93,36 +94,25 @@ optional_number zero_count(const metric& m, const report::recorded_run& run, dou
   return 0.5 / std::max(1.0, grants);
 }
 
-bool is_slow_pipe(const json& reason) {
-  return reason.at("id") == "long_pipe";
+bool is_noise_reason(const message& reason) {
+  return reason.is(finding_type::long_ipc) || is_host_noise(reason.type());
 }
 
-// Two sides that both make their calls through the pipe lose the same time to it.
-bool is_pipe_limit(const json& reason) {
-  return reason.at("id") == "pipe_limit" || reason.at("id") == "pipe_limit_of_job";
-}
-
-bool is_noise_reason(const json& reason) {
-  return is_slow_pipe(reason) ||
-         (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
-}
-
-// Without the limit of the pipe, which compare_protocols() deals with.
-json reasons_with_ids(const report::recorded_run& run) {
-  json reasons = json::array();
-  for (const json& reason : run.content.at("verdict").value("messages", json::array())) {
-    if (!is_pipe_limit(reason)) reasons.push_back(reason);
-  }
+// Two sides that both make their calls through the pipe lose the same time to it, so that limit is
+// left to compare_protocols().
+std::vector<message> doubting_reasons(const report::recorded_run& run) {
+  std::vector<message> reasons = verdicts::saved_reasons(run.content);
+  erase_findings(reasons, finding_type::ipc_limit);
   return reasons;
 }
 
 // The IPC overhead that a run subtracts may be time in which the client did not read its request.
 // If it is high, the gate adds it back, so that such a client cannot look fast.
 double doubtful_overhead_ns(const report::figure& f, const report::recorded_run& run) {
-  const auto reaches_figure = [&f](const json& reason) {
-    return is_slow_pipe(reason) && (f.q > 0.5 || reason.at("values").at(1) == "p50");
+  const auto reaches_figure = [&f](const message& reason) {
+    return reason.is(finding_type::long_ipc) && (f.q > 0.5 || reason.values.at(1) == "p50");
   };
-  if (f.q == 0 || std::ranges::none_of(reasons_with_ids(run), reaches_figure)) return 0;
+  if (f.q == 0 || std::ranges::none_of(doubting_reasons(run), reaches_figure)) return 0;
   const json& pipe = run.content.at("durations").at("pipe");
   const json& at_quantile = pipe.at(f.q > 0.5 ? "p99_ns" : "p50_ns");
   return number(at_quantile.is_null() ? pipe.at("max_ns") : at_quantile).value_or(0);
@@ -247,6 +237,10 @@ std::optional<double> value_of(std::string_view metric, const report::recorded_r
   return report::from_content(run, [&](const json&) { return read(metric, run, who); });
 }
 
+bool lacks_events_for(const metric& m, const report::recorded_run& run) {
+  return figure_of(m.name).path.starts_with("/handoff/") && !value_of(m.name, run, "");
+}
+
 std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
                                 const report::recorded_run& run, std::string_view who) {
   std::vector<metric> all;
@@ -298,32 +292,34 @@ std::string reasons_of(const report::recorded_run& run) {
 }
 
 bool has_only_noise(const report::recorded_run& run) {
-  const json reasons = reasons_with_ids(run);
+  const std::vector<message> reasons = doubting_reasons(run);
   return !reasons.empty() && std::ranges::all_of(reasons, is_noise_reason);
 }
 
 bool has_slow_pipe(const report::recorded_run& run) {
-  return std::ranges::any_of(reasons_with_ids(run), is_slow_pipe);
+  return has_finding(doubting_reasons(run), finding_type::long_ipc);
 }
 
 bool was_only_stalled(const report::recorded_run& run) {
-  const json reasons = reasons_with_ids(run);
-  const auto is_stall = [](const json& reason) {
-    return is_noise_reason(reason) || reason.at("id") == "too_few_begun";
+  const std::vector<message> reasons = doubting_reasons(run);
+  const auto is_stall = [](const message& reason) {
+    return is_noise_reason(reason) || reason.is(finding_type::too_few_begun);
   };
   return run.content.at("run").at("complete") == true && !reasons.empty() &&
          std::ranges::all_of(reasons, is_stall);
 }
 
 bool has_hung_client(const report::recorded_run& run) {
+  const json& hang = report::look(run.content, {"waits", "hang"});
   return report::look(run.content, {"run", "status"}) != "failed" &&
-         report::look(run.content, {"verdict", "bottleneck", "kind"}) == "hang";
+         report::look(hang, {"server_replies"}) == true &&
+         report::look(hang, {"of_client"}) != false;
 }
 
 bool is_bound(const report::recorded_run& run) {
   const json& verdict = run.content.at("verdict");
   const bool has_only_pipe_limit =
-      !verdict.value("messages", json::array()).empty() && reasons_with_ids(run).empty();
+      !verdict.value("messages", json::array()).empty() && doubting_reasons(run).empty();
   return !verdict.at("bound").is_null() && !has_only_pipe_limit;
 }
 

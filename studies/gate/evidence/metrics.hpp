@@ -48,6 +48,9 @@ bool nobody_waits(const config::job& job);
 std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,
                                std::string_view who);
 
+// Whether the metric times hand-offs, and the run had too few of them.
+bool lacks_events_for(const metric& m, const report::recorded_run& run);
+
 // The metrics that the run has. Throws usage_error if it lacks one that was requested by name.
 std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
                                 const report::recorded_run& run, std::string_view who);

@@ -80,9 +80,15 @@ std::string side_changes::added_commands() const {
   return added.empty() ? "" : "the server ran more commands for each grant: " + joined(added);
 }
 
-std::vector<std::string> side_changes::texts() const {
-  std::vector<std::string> all{grown_part(), slower_release(), added_commands()};
+std::vector<std::string> side_changes::timing_texts() const {
+  std::vector<std::string> all{grown_part(), slower_release()};
   std::erase(all, "");
+  return all;
+}
+
+std::vector<std::string> side_changes::texts() const {
+  std::vector<std::string> all = timing_texts();
+  if (std::string added = added_commands(); !added.empty()) all.push_back(std::move(added));
   return all;
 }
 

@@ -17,6 +17,7 @@ class side_changes {
 
   // Clauses for people. They compare the medians of the two sides' runs.
   std::vector<std::string> texts() const;
+  std::vector<std::string> timing_texts() const;  // those of them that compare times
 
  private:
   // By name, the value of each run that has one.

@@ -4,10 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 
-#include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -40,8 +39,8 @@ void bound_percentiles(report::json& response) {
   }
 }
 
-bool lacks_clients(const report::json& reason) {
-  return reason.at("id") == "too_few_clients" || reason.at("id") == "dropped";
+bool lacks_clients(finding_type reason) {
+  return reason == finding_type::too_few_clients || reason == finding_type::dropped;
 }
 
 }  // namespace
@@ -78,24 +77,12 @@ report::recorded_run with_bounded_percentiles(report::recorded_run run) {
   return run;
 }
 
-report::recorded_run with_busy_clients_accepted(report::recorded_run run) {
-  report::json& verdict = run.content.at("verdict");
-  const report::json reasons = verdict.value("messages", report::json::array());
-  const auto is_noise = [](const report::json& reason) {
-    return reason.at("id").is_string() && report::is_host_noise(reason.at("id"));
-  };
-  const auto is_accepted = [&](const report::json& reason) {
-    return lacks_clients(reason) || is_noise(reason);
-  };
-  if (!report::is_true(report::look(run.content, {"run", "complete"})) ||
-      std::ranges::none_of(reasons, lacks_clients) || !std::ranges::all_of(reasons, is_accepted)) {
-    return run;
-  }
-  verdict["valid"] = true;
-  verdict["incomplete"] = false;
-  verdict["messages"] = report::json::array();
-  std::ranges::copy_if(reasons, std::back_inserter(verdict["messages"]), is_noise);
-  return run;
+bool only_lacked_clients(const report::recorded_run& run) {
+  const std::vector<message> reasons = verdicts::saved_reasons(run.content);
+  const auto is_accepted = [](finding_type t) { return lacks_clients(t) || is_host_noise(t); };
+  return report::is_true(report::look(run.content, {"run", "complete"})) &&
+         std::ranges::any_of(reasons, lacks_clients, &message::type) &&
+         std::ranges::all_of(reasons, is_accepted, &message::type);
 }
 
 bool has_bounded_percentiles(const report::recorded_run& run) {

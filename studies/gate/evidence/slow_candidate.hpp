@@ -36,8 +36,8 @@ class baseline_pace {
 // below it that is known, or else the mean.
 report::recorded_run with_bounded_percentiles(report::recorded_run run);
 
-// Makes the run valid if it only had too few clients for its rate, apart from noise.
-report::recorded_run with_busy_clients_accepted(report::recorded_run run);
+// Whether the run had too few clients for its rate, and no other flaw apart from noise.
+bool only_lacked_clients(const report::recorded_run& run);
 
 // Whether the run comes from with_bounded_percentiles().
 bool has_bounded_percentiles(const report::recorded_run& run);

@@ -35,13 +35,15 @@ TEST(baseline_pace, limits_the_blocks_of_a_candidate) {
   EXPECT_FALSE(pace.block_limit(job));
 }
 
-TEST(with_busy_clients_accepted, accepts_no_other_shortfall) {
+TEST(only_lacked_clients, accepts_no_other_shortfall) {
   const auto is_valid_with = [](const char* other) {
     report::recorded_run run = block_with(800, 4);
-    run.content["verdict"].update({{"valid", false},
-                                   {"incomplete", true},
-                                   {"messages", {{{"id", "too_few_clients"}}, {{"id", other}}}}});
-    return with_busy_clients_accepted(run).content["verdict"]["valid"] == true;
+    run.content["verdict"].update(
+        {{"valid", false},
+         {"incomplete", true},
+         {"messages",
+          {{{"id", "too_few_clients"}, {"values", {"1"}}}, {{"id", other}, {"values", {"1"}}}}}});
+    return only_lacked_clients(run);
   };
   EXPECT_TRUE(is_valid_with("late_attempts"));
   EXPECT_FALSE(is_valid_with("agent_lost"));

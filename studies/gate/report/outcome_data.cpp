@@ -79,6 +79,8 @@ json metric_json(const finding& f) {
   j["assessment"] = assessment_json(f.shown);
   j["change_known"] = f.is_change_known;
   j["stopped_early"] = f.is_cut_short;
+  j["is_lower_bound"] = f.may_be_larger;
+  j["margin"] = f.margin;
   j["could_miss"] = f.missed ? json{{"factor", f.missed->factor},
                                     {"share_of_blocks", f.missed->share_of_blocks},
                                     {"share_of_processes", f.missed->share_of_processes}}
@@ -173,6 +175,8 @@ finding finding_in(const json& j, const std::string& file) {
   f.suspicious = j.at("suspicious");
   f.shown = assessment_in(j.at("assessment"));
   f.is_change_known = report::look(j, {"change_known"}) != false;
+  f.may_be_larger = report::is_true(report::look(j, {"is_lower_bound"}));
+  f.margin = report::real_of(report::look(j, {"margin"}));
   f.is_cut_short = report::is_true(report::look(j, {"stopped_early"}));
   if (const json& missed = report::look(j, {"could_miss"}); !missed.is_null()) {
     f.missed = {missed.at("factor"), missed.at("share_of_blocks"), missed.at("share_of_processes")};
@@ -198,6 +202,7 @@ outcome outcome_in(const json& j, const std::string& file) {
   conclusion& c = o.found;
   c.how = decision_in(j.at("verdict"), file);
   for (const json& reason : j.at("reasons")) c.reasons.push_back(reason.get<std::string>());
+  if (j.contains("brief_notes")) j.at("brief_notes").get_to(c.brief_notes);
   for (const json& note : j.at("notes")) c.notes.push_back(note.get<std::string>());
   for (const json& one : j.at("metrics")) c.metrics.push_back(finding_in(one, file));
   if (!j.at("control").is_null()) c.control = assessment_in(j.at("control"));
@@ -258,6 +263,7 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
   j["exit_status"] = v.exit_status();
   j["reasons"] = o.found.reasons;
   j["notes"] = o.found.notes;
+  j["brief_notes"] = o.found.brief_notes;
   j["job"] = o.job;
   j["commit"] = o.commit.empty() ? json() : json(o.commit);
   j["baseline"] = o.baseline;

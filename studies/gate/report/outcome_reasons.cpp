@@ -18,8 +18,7 @@ bool was_found_worse(const finding& f) {
 
 // A failed attempt ranks behind every grant.
 bool may_be_worse_by_failures(const finding& f) {
-  const bool is_lower_bound =
-      figure_of(f.of.name).q > 0 && f.why.find("at least") != std::string::npos;
+  const bool is_lower_bound = figure_of(f.of.name).q > 0 && f.may_be_larger;
   return was_found_worse(f) &&
          (f.of.name == "success_rate" || is_lower_bound || f.candidate_not_granted);
 }

@@ -60,19 +60,6 @@ bool compared_no_timing(const conclusion& c) {
   return skipped_timings(c) || std::ranges::all_of(c.metrics, is_count);
 }
 
-// These notes describe the method, and do not qualify the verdict.
-bool is_about_method(const std::string& note) {
-  return note.starts_with("the gate stopped early") || note.starts_with("the host was noisy") ||
-         note.ends_with("includes retries and any other traffic on the server");
-}
-
-// A note on discarded blocks ends with every flaw of the last one.
-std::string without_flaws(const std::string& note) {
-  constexpr std::string_view flaws = " (INVALID";
-  const std::size_t at = note.find(flaws);
-  return at == std::string::npos ? note : note.substr(0, at + flaws.size()) + ")";
-}
-
 // A reason may quote all the warnings of a run.
 std::string within_four_lines(const std::string& text) {
   constexpr std::size_t most_columns = 260;
@@ -91,13 +78,13 @@ void add_brief_remarks(const outcome& o, const std::string& cause, report::sheet
     };
     return std::ranges::any_of(o.found.metrics, is_its_reason);
   });
-  for (const std::string& note : shown_notes(o, to.verdict)) {
-    if (!is_about_method(note)) remarks.push_back(without_flaws(note));
+  for (const std::vector<std::string>& notes : {shown_notes(o, to.verdict), o.changes}) {
+    for (const std::string& note : notes) {
+      const auto shorter = o.found.brief_notes.find(note);
+      remarks.push_back(shorter == o.found.brief_notes.end() ? note : shorter->second);
+    }
   }
-  for (const std::string& change : o.changes) {
-    const bool is_timing = change.starts_with("the mean ");
-    if (!is_timing || !skipped_timings(o.found)) remarks.push_back(change);
-  }
+  std::erase(remarks, "");
   std::erase(remarks, cause);
   for (const std::string& limit : report::limit_lines(to.verdict)) {
     std::erase(remarks, limit);

@@ -79,8 +79,13 @@ report::cell_interval in_tolerances(const finding& f) {
   // A large effect is proved before there are enough pairs for an interval.
   const bool needs_no_interval = f.how == decision::regression && f.shown.least <= -1;
   if (f.of.exact || needs_no_interval) return {estimate, estimate, estimate};
+  // Earlier formats did not save the margin, and a pooled metric has none.
+  const double margin = f.margin > 0 ? f.margin : largest_blind_spot(f.of, true);
+  // A pooled metric passes by its estimate and its slow blocks.
+  if (f.of.is_pooled() && f.how == decision::pass)
+    return {estimate, estimate, estimate, margin / tolerance};
   return {estimate, f.shown.least > -1 ? f.shown.least / tolerance : -HUGE_VAL,
-          f.shown.most / tolerance};
+          f.shown.most / tolerance, std::max(1.0, margin / tolerance)};
 }
 
 // The medians of the two sides come from different moments, so their ratio includes the drift of
@@ -223,7 +228,7 @@ report::sheet_section brief_changes(const outcome& o, std::size_t width, std::si
   report::sheet_section section;
   section.add_table(std::move(table));
   if (plot_width > 0)
-    section.add({"-o- 95 % interval   | no change   : tolerance   (right is worse)"});
+    section.add({"-o- 95 % interval   | no change   : tolerance   ] a PASS rules out worse"});
   if (!rest.empty()) section.add({rest});
   return section;
 }

@@ -52,7 +52,7 @@ metric_change change_of(const row_pair& rows, const figure& f) {
   const std::optional<interval>& range_b = rows.b->interval_of(f);
   // If all runs but one were INVALID, the range says nothing about the variation.
   const auto has_one_run = [](const row& r) {
-    const auto left_out = std::ranges::find(r.reasons, "runs_left_out", &message::id);
+    const auto left_out = std::ranges::find(r.reasons, finding_type::runs_left_out, &message::type);
     return left_out != r.reasons.end() && !left_out->values.empty() &&
            left_out->values.front() == std::to_string(r.runs.size() - 1);
   };

@@ -71,7 +71,7 @@ void add_method(const comparison& c, sheet& to) {
     to.method.push_back(text_of({"table_servers", {servers}}, to.in));
   }
   const auto has_fewer_runs = [&c](const row& r) {
-    const bool left_out = std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0;
+    const bool left_out = has_finding(r.reasons, finding_type::runs_left_out);
     return left_out || (!r.is_unmeasured() && r.runs.size() < c.repeats);
   };
   if (c.repeats > 1) {

@@ -75,13 +75,14 @@ std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
 struct sentence_place {
   std::string_view id;
   bool all = false;
+  bool of_waits = false;
 };
 constexpr std::array places{
     sentence_place{"closing_soonest"},
-    sentence_place{"closing_fast_even"},
-    sentence_place{"closing_even"},
-    sentence_place{"closing_fast_uneven"},
-    sentence_place{"closing_uneven"},
+    sentence_place{"closing_fast_even", false, true},
+    sentence_place{"closing_even", false, true},
+    sentence_place{"closing_fast_uneven", false, true},
+    sentence_place{"closing_uneven", false, true},
     sentence_place{"closing_unknown"},
     sentence_place{"closing_no_safety"},
     sentence_place{"closing_bounds"},
@@ -117,14 +118,12 @@ std::vector<std::string> sentences_of(const std::vector<const row*>& rows, bool 
   const bool dies =
       std::ranges::any_of(rows, [](const row* r) { return (*r)["recovery"].value.has_value(); });
   std::vector<std::string> all;
-  for (const auto& [id, names_all] : places) {
+  for (const auto& [id, names_all, of_waits] : places) {
     std::vector<std::string> names;
     for (const row* r : rows) {
       if (place_of(*r, ranks_differ, dies) != id) continue;
       std::string name = name_with_options(*r);
       if (on_many) name += fmt::format(" ({})", r->topology);
-      const bool of_waits = id == "closing_even" || id == "closing_fast_even" ||
-                            id == "closing_uneven" || id == "closing_fast_uneven";
       names.push_back(rows.size() <= 2 && of_waits ? with_figures(*r, name, in) : name);
     }
     if (!names.empty()) {

@@ -246,7 +246,7 @@ std::string state_text(const row& r) {
   if (error != nullptr && error->cause == "server_lost") return "server lost";
   if (!r.complete) return r.failed() ? "NOT HELD" : "incomplete";
   if (!r.valid) return "INVALID";
-  if (std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0) return "some INVALID";
+  if (has_finding(r.reasons, finding_type::runs_left_out)) return "some INVALID";
   return r.unexpected_errors ? "errors" : "yes";
 }
 

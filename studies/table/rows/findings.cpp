@@ -29,9 +29,10 @@ bool was_tested(const row* r) {
 
 // The other reasons describe a run without casting doubt on it. They are in the details.
 bool needs_numbered_note(const row& r, const message& m) {
-  if (r.valid && (is_generator_limit(m.id) || m.id == "peak_below_one_client")) return false;
-  return !m.id.starts_with("untested_") && !m.id.starts_with("held_less_") &&
-         !m.id.starts_with("p50_") && !m.id.starts_with("pipe") && m.id != "drifting";
+  if (r.valid && (is_noise(m.type()) || m.is(finding_type::low_peak))) return false;
+  return !is_untested(m.type()) && !m.is(finding_type::idle_key) &&
+         !m.is(finding_type::ipc_overhead) && !m.is(finding_type::ipc_limit) &&
+         !m.is(finding_type::ipc_unknown) && !m.is(finding_type::drift);
 }
 
 // A lock that broke down in one scenario wins no other.
@@ -39,7 +40,7 @@ bool broke_down(const row* r) {
   const verdicts::obligation* const open =
       r->obligations.find(verdicts::kind::load_delivered, verdicts::state::unknown);
   return r->obligations.has(verdicts::kind::calls_answered, verdicts::state::refuted) ||
-         (open != nullptr && open->why.id == "verdict_stopped_granting");
+         (open != nullptr && open->why.is(finding_type::stopped_granting));
 }
 
 bool mostly_refuses(const row* r) {
@@ -90,7 +91,7 @@ const row* unresolved_rival(const row_refs& sorted, const figure& f) {
 }  // namespace
 
 layout_parts parts_for(const sheet& s) {
-  const auto is_running = [](const auto& o) { return o.why.id == "verdict_unfinished"; };
+  const auto is_running = [](const auto& o) { return o.why.is(finding_type::still_running); };
   return {.in = s.in,
           .is_brief = s.is_brief,
           .is_page = s.made_for == medium::html,
@@ -131,7 +132,7 @@ bool often_fails(const row& r) {
 }
 
 bool lacks_runs(const row& r) {
-  return !r.is_unmeasured() && std::ranges::count(r.reasons, "table_unmeasured", &message::id) > 0;
+  return !r.is_unmeasured() && has_finding(r.reasons, finding_type::run_missing);
 }
 
 findings::findings(const std::vector<row>& rows, const layout_parts& form)
@@ -185,7 +186,7 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   if (value.value && !value.censored && r->is_bound(f)) {
     has_bounds_ = true;
     for (const message& m : r->reasons) {
-      if (can_limit(m.id, f) || m.id == "peak_below_one_client") bound_causes_.mark({m});
+      if (can_limit(m.type(), f) || m.is(finding_type::low_peak)) bound_causes_.mark({m});
     }
   }
   sheet_cell cell{r->cell(metric), r->valid ? tone::plain : tone::doubtful};
@@ -254,21 +255,18 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
 void findings::add_brief_notes(layout_parts& to) const {
   if (!libraries_.empty()) to.notes.push_back(sentence_of({"short_reimplemented", {}}, in_));
   // The verdict and the safety column cover the other reasons.
-  const auto add = [&](const char* note, std::initializer_list<std::string_view> reasons) {
-    const row_refs rows = rows_where(rows_, [reasons](const row* r) {
-      return std::ranges::any_of(r->reasons, [reasons](const message& m) {
-        return std::ranges::count(reasons, m.id) > 0;
-      });
-    });
+  const auto add = [&](const char* note, finding_type reason) {
+    const row_refs rows =
+        rows_where(rows_, [reason](const row* r) { return has_finding(r->reasons, reason); });
     if (rows.empty()) return;
     const auto locks = distinct(rows, [this](const row* r) { return name(*r); });
     const message several{"closing_more", {locks.front(), std::to_string(locks.size() - 1)}};
     to.notes.push_back(
         sentence_of({note, {locks.size() > 2 ? text_of(several, in_) : names(rows)}}, in_));
   };
-  add("short_starved", {"never_granted", "few_took_most"});
-  add("short_partly_checked", {"checked_keys", "checked_until"});
-  add("short_few_samples", {"table_few_samples"});
+  add("short_starved", finding_type::client_starvation);
+  add("short_partly_checked", finding_type::partly_checked);
+  add("short_few_samples", finding_type::few_samples);
 }
 
 void findings::add_notes(layout_parts& to) const {

@@ -16,7 +16,7 @@ constexpr std::size_t widest_short_finding = 190;
 
 bool is_about_bound(const verdicts::obligation& o) {
   return o.of == verdicts::kind::full_speed ||
-         (o.of == verdicts::kind::advisory && o.why.id == "peak_below_one_client");
+         (o.of == verdicts::kind::advisory && o.why.is(finding_type::low_peak));
 }
 
 auto finding_type(const verdicts::obligation& o) {
@@ -56,10 +56,10 @@ std::vector<std::string> finding_lines(const sheet& to) {
 
 std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
   const auto was_disturbed = [](const row& r) {
-    return std::ranges::any_of(r.reasons, is_host_noise, &message::id);
+    return std::ranges::any_of(r.reasons, is_host_noise, &message::type);
   };
   const auto was_limited = [](const row& r) {
-    return std::ranges::any_of(r.reasons, is_generator_limit, &message::id);
+    return std::ranges::any_of(r.reasons, is_generator_limit, &message::type);
   };
   const char* id = "short_low_peak";
   if (std::ranges::any_of(rows, was_limited)) id = "short_generator";
