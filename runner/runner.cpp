@@ -20,13 +20,12 @@
 namespace lockmark::cli {
 namespace {
 
-// Violations count even if the hypervisor or other programs took CPU time from the run.
+// Violations count even if the machine was busy.
 bool was_disturbed(const report::recorded_run& run) {
   const report::row r = report::row_of(run);
-  const auto lost_cpu_time = [](const message& m) {
-    return m.is(finding_type::steal) || m.is(finding_type::starved);
-  };
-  return std::ranges::any_of(r.reasons, lost_cpu_time) && !r.failed();
+  return (has_finding(r.reasons, finding_type::steal) ||
+          has_finding(r.reasons, finding_type::starved)) &&
+         !r.failed();
 }
 
 bool uses_agents(const agent_options& asked) {

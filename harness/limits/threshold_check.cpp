@@ -1,7 +1,6 @@
 #include "harness/limits/threshold_check.hpp"
 
 #include "harness/config/job.hpp"
-#include "harness/load/least_wait.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
@@ -14,67 +13,23 @@ double number_in_run(const report::json& content, std::initializer_list<const ch
   return report::real_of(report::look(content, path));
 }
 
-// The number of times that a load thread stalled, and their sum in seconds.
-std::pair<double, double> load_stalls(const report::json& content) {
-  std::pair<double, double> all;
-  for (const report::json& mark : report::look(content, {"marks"})) {
-    if (mark.at("kind") != "stood_still") continue;
-    all = {all.first + 1, all.second + mark.at("for_s").get<double>()};
-  }
-  return all;
-}
-
-// The share of the attempts that got an error or a refusal before their deadline. With no time to
-// wait, a stalled holder can cause refusals too.
+// The share of the attempts that got an error or a refusal before their deadline. If clients
+// compete, a stall can cause refusals too.
 double share_lost_without_noise(const report::json& content) {
   const auto count = [&content](const char* name) {
     return number_in_run(content, {"counts", name});
   };
-  double refused = count("refused_busy");
+  const double due = std::max(1.0, count("attempts") + count("dropped"));
+  double refused = count("refused_busy") / due;
   if (number_in_run(content, {"verdict", "exposure", "chances"}) > 0) {
-    // The arrivals of a stall start together, and can take each other's keys.
-    const double bunched =
-        load_stalls(content).second * number_in_run(content, {"harness", "offered_per_s"});
-    const bool can_wait =
-        number_in_run(content, {"run", "wait_ns"}) >= 1e9 * to_seconds(run::least_real_wait);
-    refused = can_wait ? std::max(0.0, refused - bunched) : 0;
+    refused = std::max(0.0, refused - number_in_run(content, {"verdict", "noise", "failed_share"}));
   }
-  return (refused + count("unavailable") + count("doubt_lost")) /
-         std::max(1.0, count("attempts") + count("dropped"));
+  return refused + ((count("unavailable") + count("doubt_lost")) / due);
 }
 
-// The most that the host can have added to one attempt. An attempt may span every marked stall, and
-// then wait behind the backlog of the longest.
-double stall_allowance_ns(const report::json& content) {
-  double marked_s = 0;
-  for (const report::json& mark : report::look(content, {"marks"})) {
-    if (mark.value("kind", "").ends_with("stood_still")) marked_s += number_in_run(mark, {"for_s"});
-  }
-  const double longest_ns = std::max({number_in_run(content, {"durations", "hiccup", "max_ns"}),
-                                      number_in_run(content, {"durations", "timer_lag", "max_ns"}),
-                                      number_in_run(content, {"durations", "loop_lag", "max_ns"})});
-  return (1e9 * marked_s) + longest_ns;
-}
-
-// The arrivals of a stall queue up, and only the spare time of the busiest key shortens its queue.
-// An unfair lock can keep one of them waiting until it is empty.
-double backlog_ns(const report::json& content) {
-  if (report::look(content, {"run", "loop"}) == "closed") return 0;
-  double attempts = 0;
-  for (const report::json& key : report::look(content, {"waits", "keys"})) {
-    attempts = std::max(attempts, number_in_run(key, {"attempts"}));
-  }
-  const double turn_ns = number_in_run(content, {"durations", "hold", "mean_ns"}) +
-                         number_in_run(content, {"durations", "release", "p50_ns"});
-  const double stalled_s = load_stalls(content).second;
-  const double awake_ns = 1e9 * (number_in_run(content, {"run", "window_s"}) - stalled_s);
-  const double busy = std::min(0.99, attempts * turn_ns / std::max(1.0, awake_ns));
-  return 1e9 * stalled_s * busy / (1 - busy);
-}
-
-// The best value that a quiet host could have given. Nothing if noise could explain any value.
-std::optional<double> best_without_noise(const report::figure& f, double value,
-                                         const report::json& content) {
+// The best value that the counts allow, however wrong the timings are.
+std::optional<double> best_by_counts(const report::figure& f, double value,
+                                     const report::json& content) {
   const double lost = share_lost_without_noise(content);
   // A stall can make a reply miss its deadline.
   const double late_replies = number_in_run(content, {"counts", "doubt_deadline"});
@@ -87,11 +42,7 @@ std::optional<double> best_without_noise(const report::figure& f, double value,
     return number_in_run(content, {"harness", "offered_per_s"}) * (1 - lost);
   }
   if (f.in == report::unit::count && f.is == report::better::less) return value;
-  if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) {
-    return std::numeric_limits<double>::infinity();
-  }
-  if (f.name == "max") return value - stall_allowance_ns(content) - backlog_ns(content);
-  if (f.name == "longest_gap" || f.name == "recovery") return value - stall_allowance_ns(content);
+  if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) return HUGE_VAL;
   return std::nullopt;
 }
 
@@ -100,41 +51,40 @@ bool limits_the_bad_side(const threshold& limit, const report::figure& f) {
   return f.is == (limit.is_upper() ? report::better::less : report::better::more);
 }
 
-bool is_broken_without_noise(const threshold& limit, const report::figure& f, double value,
-                             const report::json& content) {
-  const std::optional<double> best = best_without_noise(f, value, content);
-  return best && limits_the_bad_side(limit, f) && limit.is_broken_by(*best);
-}
-
-// A closed loop stays valid if its host stalls, but the stalls alone must not fail the lock.
-bool is_broken_by_stalls(const threshold& limit, const report::figure& f, double value,
-                         const report::json& content) {
-  const auto [stalls, sum_s] = load_stalls(content);
-  if (sum_s == 0 || !limits_the_bad_side(limit, f)) return false;
-  if (f.name == "tps") {
-    return !limit.is_broken_by(value / (1 - (sum_s / number_in_run(content, {"run", "window_s"}))));
+// Whether a limit that the run has broken would be broken on a quiet host too.
+bool is_broken_without_noise(const threshold& limit, const report::reading& seen,
+                             const report::json& own, const report::json& whole,
+                             bool trusts_timings) {
+  const report::figure& f = report::known_figure(limit.figure);
+  if (!limits_the_bad_side(limit, f)) return trusts_timings;
+  const std::optional<double> by_counts = best_by_counts(f, seen.value.value_or(0), own);
+  if (by_counts && limit.is_broken_by(*by_counts)) return true;
+  // A percentile without enough attempts is broken by a lower one.
+  if (!seen.value) {
+    return std::ranges::any_of(report::figures(), [&](const report::figure& lower) {
+      return lower.path == f.path && lower.q < f.q &&
+             limit.is_broken_by(
+                 report::best_on_quiet_host(lower, report::read_figure(lower, own), whole));
+    });
   }
-  // A stall delays one attempt of each client, which may be too few to reach a percentile.
-  const double delayed = stalls * number_in_run(content, {"run", "instances"}) *
-                         number_in_run(content, {"run", "clients_per_instance"});
-  const double samples = number_in_run(content, {"samples"});
-  if (f.name == "success_rate") {
-    const bool outlast_waits = 2e9 * sum_s > number_in_run(content, {"run", "wait_ns"});
-    return outlast_waits && !limit.is_broken_by(std::min(1.0, value + (delayed / samples)));
-  }
-  const bool is_reached = f.name == "max" || f.name == "recovery" || f.name == "worst_p99" ||
-                          (f.q > 0 && delayed >= (1 - f.q) * samples);
-  const bool is_usual =
-      limit.is_broken_by(number_in_run(content, {"quantiles", "response", "of_grants", "p50_ns"}));
-  return is_reached && !is_usual && !limit.is_broken_by(value - (1e9 * sum_s));
+  // A single long time is no statistic, so it also counts in an INVALID run.
+  const bool is_single = f.name == "max" || f.name == "longest_gap" || f.name == "recovery";
+  if (!trusts_timings && !is_single) return false;
+  return limit.is_broken_by(
+      report::best_on_quiet_host(f, trusts_timings ? seen : report::reading{seen.value}, whole));
 }
 
 // The IPC overhead that was subtracted may include queueing in an external client.
-bool is_met_despite_noise(const threshold& limit, const report::figure& f, double value,
-                          const report::json& content) {
+bool is_met_despite_noise(const threshold& limit, const report::row& summary,
+                          const report::json& whole) {
+  const report::figure& f = report::known_figure(limit.figure);
+  const report::reading& seen = summary[f.name];
+  if (!limits_the_bad_side(limit, f)) {
+    return summary.valid && !limit.is_broken_by(report::best_on_quiet_host(f, seen, whole));
+  }
   const bool is_time = f.in == report::unit::time;
-  const double ipc_ns = is_time ? number_in_run(content, {"durations", "pipe", "max_ns"}) : 0;
-  return limits_the_bad_side(limit, f) && !limit.is_broken_by(value + ipc_ns);
+  const double ipc_ns = is_time ? number_in_run(whole, {"durations", "pipe", "max_ns"}) : 0;
+  return summary.valid || !limit.is_broken_by(seen.value.value_or(0) + ipc_ns);
 }
 
 // The longest pause between two tries of a waiting client; 0 if none had to try again.
@@ -233,23 +183,21 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
     return result(state::unknown, *why);
 
   const std::optional<std::string> broken = broken_by(limit, run);
-  const double measured = value.value_or(0);
-  if (broken && is_broken_without_noise(limit, f, measured, run.content)) {
+  if (broken &&
+      is_broken_without_noise(limit, summary[f.name], run.content, whole.content, trusts_timings)) {
     return result(state::refuted, *broken);
-  }
-  if (broken && trusts_timings && !is_broken_by_stalls(limit, f, measured, run.content)) {
-    const char* const note = summary.is_bound(f) ? " (the load generator limited this metric)" : "";
-    return result(state::refuted, *broken + note);
   }
   if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
   const std::string was =
       fmt::format("{} was {}", limit.metric(),
                   report::with_plain_numbers(report::cell_text(f, summary[f.name])));
-  if (broken || (!summary.valid && !is_met_despite_noise(limit, f, measured, run.content))) {
+  if (broken || !is_met_despite_noise(limit, summary, whole.content)) {
+    const char* const why =
+        report::look(whole.content, {"verdict", "noise", "source"}) == "load_generator"
+            ? "because lockmark was the limit; give it more cores, or use --agents"
+            : "and host noise may be the cause; measure again on a quieter machine";
     return result(state::unknown,
-                  fmt::format("{} cannot be judged ({}), and host noise may be the cause; measure "
-                              "again on a quieter machine",
-                              limit.name(), was));
+                  fmt::format("{} cannot be judged ({}), {}", limit.name(), was, why));
   }
   if (f.name == "violations" && summary.untested) {
     return result(state::unknown,

@@ -9,7 +9,7 @@
 
 namespace lockmark::gate {
 
-// `trusts_timings`: a missed limit is refuted without regard to noise. The obligation's subject is
+// `trusts_timings`: the timings are right, apart from their noise. The obligation's subject is
 // threshold::name(). Throws usage_error if such a run is valid but did not report the metric.
 verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
                                  bool trusts_timings);

@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cmath>
+#include <iterator>
 
 #include "harness/measure/proc_files.hpp"
 
@@ -12,15 +14,13 @@ namespace {
 // Proposals, not norms: chosen so that a run on an idle machine passes all of them.
 constexpr double most_busy_worker = 0.8;
 constexpr double most_process_cpu = 0.8;
-constexpr double most_steal = 0.02;
+constexpr double full_machine_share = 0.75;
 constexpr double least_achieved = 0.99;
 constexpr double most_of_floor = 0.5;
-constexpr std::int64_t tolerated_lag_ns = 200'000;
-constexpr double tolerated_lag_share = 0.05;
 // A machine on which something waits for a core so often is short of them.
 constexpr double much_waiting = 0.1;
-// A p99 is made by one attempt in a hundred.
-constexpr double most_frozen = 0.01;
+// Stalls for this share of the time can bias samples or leave arrivals unserved.
+constexpr double notable_stalled_share = 0.01;
 // What waits for a client's process to read it counts as the pipe, whether the machine or the
 // client is late. Below 1 ms it is the switches between two processes.
 constexpr std::int64_t tolerated_pipe_ns = 1'000'000;
@@ -48,15 +48,6 @@ std::string in_s(std::int64_t ns) {
   return fmt::format("{:.2f}", static_cast<double>(ns) / 1e9);
 }
 
-// Whether freezes could have changed the throughput by more than 1 %, or the p99.
-bool frozen_too_long(const self_measurement& m) {
-  const freezing& f = m.frozen;
-  if (f.share > most_frozen || f.worst_share > most_frozen_of_a_bound) return true;
-  const double shown_ns = tolerated_lag_share * static_cast<double>(m.reported_p99_ns);
-  return m.closed_loop && f.attempts > most_frozen * static_cast<double>(m.attempts) &&
-         static_cast<double>(f.longest_ns) > shown_ns;
-}
-
 // Not even a bound is left.
 bool frozen_for_good(const self_measurement& m) {
   return m.frozen.worst_share > most_frozen_of_a_bound || m.frozen.suspended_ns > 0;
@@ -68,10 +59,6 @@ std::vector<message> harness_limits(const self_measurement& m) {
   const auto add = [&limits](const char* id, std::vector<std::string> values) {
     limits.emplace_back(id, std::move(values));
   };
-  if (m.frozen.suspended_ns > 0) {
-    add("machine_suspended", {in_s(m.frozen.suspended_ns), in_s(m.frozen.suspended_at_ns)});
-  }
-  if (frozen_too_long(m)) limits.push_back(m.frozen.sentence);
   if (m.busiest_worker > most_busy_worker) {
     add("busy_worker", {percent(m.busiest_worker), percent(most_busy_worker)});
   }
@@ -81,26 +68,15 @@ std::vector<message> harness_limits(const self_measurement& m) {
   if (m.process_cpu > most_process_cpu) {
     add("busy_harness", {percent(m.process_cpu), percent(most_process_cpu)});
   }
-  const double share_ns = tolerated_lag_share * static_cast<double>(m.reported_p99_ns);
-  const auto lag_limit_ns = std::max(tolerated_lag_ns, static_cast<std::int64_t>(share_ns));
-  if (m.timer_lag_p99_ns > lag_limit_ns) {
-    add("late_attempts", {in_ms(m.timer_lag_p99_ns), in_ms(lag_limit_ns)});
-  }
-  if (m.reported_p99_ns > 0 && m.hiccup_p999_ns > m.reported_p99_ns) {
-    add("hiccups", {in_ms(m.hiccup_p999_ns), in_ms(m.reported_p99_ns)});
-  }
-  // Arrivals at a rate meet a stall all the time that it lasts; a client of a closed loop, once.
-  if (!m.closed_loop && m.reported_p99_ns > 0 && m.hiccup_p99_of_time_ns > m.reported_p99_ns) {
-    add("hiccups_of_time", {in_ms(m.hiccup_p99_of_time_ns), in_ms(m.reported_p99_ns)});
-  }
-  if (m.pipe_unknown) add("pipe_unknown", {});
   if (m.pipe_share > most_pipe_share && m.key_that_needs_calls.empty()) {
     add("pipe_limit", {percent(m.pipe_share)});
   } else if (m.pipe_share > most_pipe_share) {
     add("pipe_limit_of_job", {percent(m.pipe_share), m.key_that_needs_calls});
   }
+  // A faster load generator would get no more out of a saturated server.
+  if (m.closed_loop && m.server_saturated) limits.clear();
+  if (m.pipe_unknown) add("pipe_unknown", {});
   if (m.unplanned_share > most_unplanned_share) add("late_plan", {percent(m.unplanned_share)});
-  if (m.steal > most_steal) add("steal", {percent(m.steal, 1), percent(most_steal)});
   if (m.times_throttled > 0) add("throttled", {fmt::format("{}", m.times_throttled)});
   return limits;
 }
@@ -123,14 +99,51 @@ std::optional<message> starved_by_others(const self_measurement& m) {
                   fmt::format("{:.2f}", *m.run_queue_cores)}};
 }
 
-// What the delays come from, if others want the cores: names no limit of its own, because a busy
-// machine that lets the harness run in time spoils nothing.
-std::optional<message> why_late(const self_measurement& m, const std::vector<message>& limits) {
-  const bool late = std::ranges::any_of(limits, [&](const message& l) {
-    return l.id == "late_attempts" || l.id.starts_with("hiccups") || l == m.frozen.sentence;
-  });
-  if (!late || m.cpu_waiting.value_or(0) < much_waiting) return std::nullopt;
-  return message{"cpu_waiting", {percent(*m.cpu_waiting)}};
+// The evidence behind a range that matters.
+std::vector<message> host_findings(const self_measurement& m, const noise::stalls& host) {
+  constexpr auto usual_ns = static_cast<std::int64_t>(noise::usual_wake_ns);
+  std::vector<message> found;
+  if (m.frozen.share > 0) found.push_back(m.frozen.sentence);
+  if (host.start_delays != nullptr && m.timer_lag_p99_ns > usual_ns) {
+    found.push_back({"late_attempts", {in_ms(m.timer_lag_p99_ns), in_ms(usual_ns)}});
+  }
+  if (m.hiccup_p999_ns > m.reported_p99_ns) {
+    found.push_back({"hiccups", {in_ms(m.hiccup_p999_ns), in_ms(m.reported_p99_ns)}});
+  }
+  if (m.steal > noise::least_steal) {
+    found.push_back({"steal", {percent(m.steal, 1), percent(noise::least_steal)}});
+  }
+  if (found.empty()) found.push_back({"host_stalls", {in_ms(std::llround(host.longest_ns()))}});
+  if (m.cpu_waiting.value_or(0) >= much_waiting) {
+    found.push_back({"cpu_waiting", {percent(*m.cpu_waiting)}});
+  }
+  return found;
+}
+
+// Sets the range of the metrics, and adds its reasons. Returns whether lockmark was at a limit.
+bool judge_noise(const self_measurement& m, const noise::evidence& seen, validity& v) {
+  const std::optional<message> starved = starved_by_others(m);
+  const std::vector<message> limits = harness_limits(m);
+  double lost = m.steal > noise::least_steal ? std::min(m.steal, noise::largest_loss) : 0;
+  v.range = noise::range_of(seen, lost);
+  if (starved) v.reasons.push_back(*starved);
+  v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
+  if (v.range.marks_any() || m.frozen.worst_share > notable_stalled_share) {
+    std::ranges::move(host_findings(m, seen.stalls), std::back_inserter(v.reasons));
+  }
+  // Attempts that start late while an idle thread wakes in time have waited for lockmark itself.
+  const bool was_late_alone =
+      lost == 0 && m.frozen.share == 0 && m.timer_lag_p99_ns > 2 * m.hiccup_p999_ns;
+  const bool lacked_cpu = has_finding(limits, finding_type::generator_cpu);
+  const bool is_stalled = v.range.changes_answer && !was_late_alone;
+  v.is_own_limit = !starved && (limits.empty() ? was_late_alone : lacked_cpu || !is_stalled);
+  if (!starved && limits.empty()) return false;
+  const double waiting = m.run_queue_cores.value_or(0);
+  lost = limits.empty() ? lost + (waiting / (waiting + m.sharing.run_cores)) : 1;
+  v.range = noise::range_of(seen, std::min(lost, noise::largest_loss));
+  v.range.marks_tps = v.range.changes_answer = true;
+  v.range.marks_from = noise::quantiles.front();
+  return !limits.empty();
 }
 
 // The pipe that was taken out is so long that what is left is an estimate, too low by as much as
@@ -145,16 +158,6 @@ std::optional<message> long_pipe(const self_measurement& m) {
   };
   if (auto found = judged("p50", m.pipe_p50_ns, m.reported_p50_ns)) return found;
   return judged("p99", m.pipe_p99_ns, m.reported_p99_ns);
-}
-
-// Defects that make the numbers of any loop wrong.
-std::vector<message> defects(const self_measurement& m) {
-  std::vector<message> found;
-  if (m.debug_build) found.push_back({"debug_build", {}});
-  if (m.late_hosts) found.push_back(*m.late_hosts);
-  if (m.littles_law_fails) found.push_back({"littles_law", {percent(m.littles_law_difference, 1)}});
-  if (auto pipe = long_pipe(m)) found.push_back(std::move(*pipe));
-  return found;
 }
 
 void judge_open_loop(const self_measurement& m, validity& v) {
@@ -179,36 +182,50 @@ void judge_open_loop(const self_measurement& m, validity& v) {
 
 }  // namespace
 
-validity judge(const self_measurement& m) {
+validity judge(const self_measurement& m, noise::evidence seen) {
+  // Beside a saturated server, short waits for a core are part of the load.
+  if (m.closed_loop && m.server_saturated)
+    seen.stalls.wake_delays = seen.stalls.start_delays = nullptr;
   validity v;
-  v.reasons = defects(m);
+  const bool is_limited = judge_noise(m, seen, v);
+  v.bound = v.range.marks_any() && (m.closed_loop || !is_limited);
   v.incomplete = frozen_for_good(m);
-  v.valid = v.reasons.empty() && !v.incomplete;
+
+  // A noisy host biases the samples for Little's law.
+  const bool is_inconsistent = m.littles_law_fails && v.reasons.empty() &&
+                               seen.stalls.time_share(noise::usual_wake_ns) < notable_stalled_share;
+  std::vector<message> defects;
+  if (m.debug_build) defects.push_back({"debug_build", {}});
+  if (m.late_hosts) defects.push_back(*m.late_hosts);
+  if (is_inconsistent) defects.push_back({"littles_law", {percent(m.littles_law_difference, 1)}});
+  if (auto pipe = long_pipe(m)) defects.push_back(std::move(*pipe));
+  if (m.frozen.suspended_ns > 0) {
+    defects.push_back(
+        {"machine_suspended", {in_s(m.frozen.suspended_ns), in_s(m.frozen.suspended_at_ns)}});
+  }
+  v.reasons.insert(v.reasons.begin(), defects.begin(), defects.end());
+  v.valid = defects.empty() && !v.incomplete && (m.closed_loop || !is_limited);
+  if (!m.closed_loop) judge_open_loop(m, v);
   // An open loop times each attempt from its due time, even on an agent that started late.
-  // A noisy host also biases the samples for Little's law.
-  auto limits = harness_limits(m);
-  const std::optional<message> starved = starved_by_others(m);
-  const bool has_only_delays = std::ranges::all_of(v.reasons, [&](const message& defect) {
-    return defect.id == "long_pipe" || (defect.id == "late_host" && !m.closed_loop) ||
-           (defect.id == "littles_law" && (starved || !limits.empty()));
-  });
-  // A faster load generator would get no more out of a saturated server.
-  if (m.closed_loop && m.server_saturated) {
-    std::erase_if(limits, [](const message& l) {
-      return l.id.starts_with("busy_") || l.id.starts_with("pipe_limit") ||
-             l.id == "late_attempts" || l.id == "hiccups";
-    });
-  }
-  if (starved) v.reasons.push_back(*starved);
-  v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
-  if (auto why = why_late(m, limits)) v.reasons.push_back(std::move(*why));
-  v.bound = starved || (m.closed_loop && !limits.empty());
-  if (!m.closed_loop) {
-    if (!limits.empty()) v.valid = false;
-    judge_open_loop(m, v);
-  }
+  const bool has_only_delays =
+      !m.debug_build && !is_inconsistent && !(m.late_hosts && m.closed_loop);
   v.only_noise = !v.valid && !v.incomplete && has_only_delays;
   return v;
+}
+
+bool fills_machine(const self_measurement& m) {
+  return m.sharing.cores > 0 && m.sharing.run_cores >= full_machine_share * m.sharing.cores;
+}
+
+// Other programs do not matter as long as the run's own threads seldom need a core. For agents,
+// only the time that their tasks waited for one is known.
+bool lacks_idle_cores(const self_measurement& m, bool has_agents, std::uint64_t processes) {
+  if (has_agents || !m.run_queue_cores) return m.cpu_waiting.value_or(0) > 3 * much_waiting;
+  // A process that is short of CPU time is nearly always running or waiting for a core.
+  const double runnable = m.sharing.run_cores + *m.run_queue_cores;
+  return fills_machine(m) ||
+         runnable >=
+             full_machine_share * std::max<double>(m.sharing.cores, static_cast<double>(processes));
 }
 
 }  // namespace lockmark::run

@@ -2,10 +2,8 @@
 //
 // Two kinds of failure, kept apart on purpose:
 //   * INVALID: the numbers are wrong, or an estimate. Never ranked.
-//   * a bound: a closed loop that the harness itself slowed down. Each of its delays can only have
-//     lowered the throughput and raised the latencies, so they stand as bounds (">=", "<=").
-// An open loop has no such excuse: the harness's delays are charged to the lock, so it is INVALID.
-// A run of either kind whose cores were taken by other programs is a bound.
+//   * a bound: noise may have made some metrics worse by an amount that matters (noise.hpp).
+// An open loop that lockmark itself could not keep up with is INVALID.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +12,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/measure/noise.hpp"
 
 namespace lockmark::run {
 
@@ -21,8 +20,7 @@ namespace lockmark::run {
 struct freezing {
   double share = 0;        // of the window, mean over the workers: of the load that was not offered
   double worst_share = 0;  // of the window, of the worker that stood longest
-  std::int64_t longest_ns = 0;
-  double attempts = 0;               // closed loops: at most so many met a freeze
+  std::vector<double> lengths_ns{};
   message sentence{"", {}};          // who, how long, and when
   std::int64_t suspended_ns = 0;     // the machine
   std::int64_t suspended_at_ns = 0;  // since the window began
@@ -50,7 +48,6 @@ struct self_measurement {
   std::string key_that_needs_calls{};  // of the job; empty: the adapter cannot run cycles
   std::int64_t timer_lag_p99_ns = 0;   // late sends despite a free client
   std::int64_t hiccup_p999_ns = 0;     // of the wakings of an idle thread
-  std::int64_t hiccup_p99_of_time_ns = 0;
   freezing frozen;
   std::optional<message> late_hosts;  // began or ended later than agreed
   std::uint64_t attempts = 0;
@@ -80,7 +77,7 @@ struct self_measurement {
 
 struct validity {
   bool valid = false;
-  bool bound = false;      // starved, or a closed loop limited by the harness: ">=" and "<="
+  bool bound = false;      // some metric is marked with ">=" or "<="
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
   // The requested experiment did not take place, so not even a bound can be concluded from it.
   bool incomplete = false;
@@ -90,8 +87,15 @@ struct validity {
   std::vector<message> reasons;
   // The harness measured correctly, so limits and objectives can still be checked.
   bool invalid_only_for_errors = false;
+  noise::range range{};
+  bool is_own_limit = false;  // the noise is lockmark's, and not that of a busy machine
 };
 
-validity judge(const self_measurement& m);
+validity judge(const self_measurement& m, noise::evidence seen = {});
+
+// Whether the run's own processes, including its local servers, kept this machine's cores busy.
+bool fills_machine(const self_measurement& m);
+// Whether more than these processes would have found no idle core.
+bool lacks_idle_cores(const self_measurement& m, bool has_agents, std::uint64_t processes);
 
 }  // namespace lockmark::run

@@ -1,31 +1,39 @@
-// Which metrics of a closed-loop run were limited by the load generator or its host.
+// Reads from a run.json how much noise could have changed each metric (harness/measure/noise.hpp).
 #pragma once
 
+#include <cmath>
 #include <nlohmann/json.hpp>
-#include <string>
 
+#include "harness/base/messages.hpp"
 #include "harness/report/figures.hpp"
 
 namespace lockmark::report {
 
+// The metrics that are marked as bounds.
 struct affected_metrics {
   bool throughput = true;
-  bool median = true;
-  bool tail = true;  // percentiles above the median, the mean and the maximum
+  double from_quantile = 0.5;  // above 1: no time is marked
+  // The factors by which a quiet host could have improved them; infinite if they are unknown.
+  double tps_gain = HUGE_VAL;
+  double median_gain = HUGE_VAL;
+  double tail_gain = HUGE_VAL;
+  bool is_own_limit = true;  // lockmark was the limit, and not a busy machine
 
   bool includes(const figure& f) const;
-  bool includes_quantile(double q) const { return q <= 0.5 ? median : tail; }
+  bool includes_quantile(double q) const { return q >= from_quantile; }
+  // 1 for a metric that is not marked.
+  double gain(const figure& f) const;
 };
 
-// `content` is a run.json whose verdict is a bound. Unknown reasons affect every metric.
+// `content` is a run.json whose verdict is a bound.
 affected_metrics affected_metrics_of(const nlohmann::ordered_json& content);
 
-// Whether a reason in a run's verdict is about the load generator or its host, and whether such a
-// reason can limit the metric.
-bool is_generator_limit(const std::string& reason_id);
-bool can_limit(const std::string& reason_id, const figure& f);
+// The best value that a quiet host could have given. `value` may be that of one operation of the
+// run. Infinite for a percentile among attempts that would have failed there too.
+double best_on_quiet_host(const figure& f, const reading& value,
+                          const nlohmann::ordered_json& content);
 
-// Whether a reason is a stall of the host, which does not depend on the lock.
-bool is_host_noise(const std::string& reason_id);
+// Whether a reason in a run's verdict can be why the metric is marked.
+bool can_limit(finding_type reason, const figure& f);
 
 }  // namespace lockmark::report

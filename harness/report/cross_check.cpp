@@ -4,6 +4,8 @@
 #include <map>
 #include <tuple>
 
+#include "harness/base/noise_thresholds.hpp"
+
 namespace lockmark::report {
 namespace {
 
@@ -28,13 +30,49 @@ void check_peak(const row& one_client, row& peak) {
       {name_with_options(peak), cell_text(tps, peak["tps"]), cell_text(tps, one_client["tps"])}};
   peak.reasons.push_back(why);
   peak.obligations.refute(verdicts::kind::advisory, why);
-  if (!peak.bound) peak.affected = {.median = false, .tail = false};
+  if (!peak.bound) peak.affected = {.from_quantile = HUGE_VAL};
   peak.bound = peak.affected.throughput = true;
+}
+
+// Whether the row is clearly behind the best of its scenario, and could have been clearly ahead.
+bool noise_may_hide_winner(const row& r, const figure& f, const std::vector<row>& rows) {
+  constexpr double clearly = noise::marked_tail_gain;
+  double lead = 1;
+  for (const row& other : rows) {
+    if (other.scenario != r.scenario || other.sweep != r.sweep || !other.valid ||
+        other[f.name].censored)
+      continue;
+    lead = std::max(lead, r[f.name].value.value_or(0) / other[f.name].value.value_or(HUGE_VAL));
+  }
+  return !r[f.name].censored && lead > clearly && r.affected.gain(f) > clearly * lead;
+}
+
+// Only a value that the table shows can give it a reservation.
+void review_noise(row& r, const std::vector<row>& rows, bool is_overview) {
+  using verdicts::kind;
+  if (!r.valid || !r.bound || has_finding(r.reasons, finding_type::runs_left_out)) return;
+  const auto shows = [&](std::string_view scenario) {
+    return !is_overview || r.scenario == scenario;
+  };
+  const auto gain = [&r](const char* metric) { return r.affected.gain(known_figure(metric)); };
+  const bool shows_tail = !is_overview || (!shows(peak_scenario) && !shows(latency_scenario));
+  const bool matters =
+      (shows(peak_scenario) && gain("tps") > noise::reserved_tps_gain) ||
+      ((shows(latency_scenario) || shows_tail) && gain("p50") > noise::reserved_median_gain) ||
+      (shows_tail && noise_may_hide_winner(r, known_figure("p99"), rows));
+  if (matters) {
+    return r.obligations.refute(
+        kind::full_speed,
+        {r.affected.is_own_limit ? "verdict_own_limit" : "verdict_busy_host", {}});
+  }
+  r.obligations = r.obligations.where([](const auto& o) { return o.of != kind::full_speed; });
+  r.obligations.prove(kind::full_speed, std::max<std::uint64_t>(1, r.samples()));
 }
 
 }  // namespace
 
-void cross_check(std::vector<row>& rows) {
+void cross_check(std::vector<row>& rows, bool is_overview) {
+  for (row& r : rows) review_noise(r, rows, is_overview);
   std::map<std::tuple<std::string, std::string, std::string, std::string>, std::vector<row*>> locks;
   for (row& r : rows)
     locks[{r.lock, r.implementation, r.client_source(), r.topology}].push_back(&r);

@@ -16,6 +16,7 @@ inline constexpr const char* hot_key_scenario = "contended";
 //  * A row that could not test mutual exclusion relies on the rows that did.
 //  * If the lock failed without a fault, all rows are marked as those of a broken lock.
 //  * A peak below the rate of one client is only a lower bound.
-void cross_check(std::vector<row>& rows);
+// `is_overview`: the table shows only the main metric of each scenario.
+void cross_check(std::vector<row>& rows, bool is_overview = false);
 
 }  // namespace lockmark::report

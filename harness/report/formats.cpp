@@ -71,8 +71,8 @@ std::optional<std::string> formatted(const std::string& format, const json& valu
   if (format == "share") return shown_share(value);
   if (format == "time") return shown_time(value);
   if (format == "own_time" || format == "own_median" || format == "own_quantile") {
-    const bool is_median = format == "own_median" || (format == "own_quantile" && get("q") == 0.5);
-    return shown_time(value, is_true(get(is_median ? "median_bound" : "bound")));
+    const double q = format == "own_median" ? 0.5 : format == "own_time" ? 1 : real_of(get("q"));
+    return shown_time(value, is_true(get("bound")) && q >= real_of(get("bound_from")));
   }
   if (format == "s") return fmt::format("{:.1f}", real_of(value) / 1e9);
   if (format == "seconds") return fmt::format("{:.2f}", real_of(value) / 1e9);

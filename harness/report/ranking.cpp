@@ -49,6 +49,36 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
     into.intervals[at] = {known.front().value.value_or(0), known.back().value.value_or(0)};
 }
 
+// The factor by which noise could have moved the median of the runs.
+double gain_of_median(const std::vector<row>& repeats, const figure& f) {
+  const double sign = f.is == better::more ? 1 : -1;
+  std::vector<double> seen, best;
+  for (const row& r : repeats) {
+    seen.push_back(std::pow(std::max(1e-9, r[f.name].value.value_or(0)), sign));
+    best.push_back(seen.back() * (r.bound ? r.affected.gain(f) : 1));
+  }
+  std::ranges::sort(seen);
+  std::ranges::sort(best);
+  return stats::upper_median(best) / stats::upper_median(seen);
+}
+
+// A median is marked if any of its runs is.
+affected_metrics merged_noise(const std::vector<row>& repeats) {
+  affected_metrics all{false,
+                       HUGE_VAL,
+                       gain_of_median(repeats, known_figure("tps")),
+                       gain_of_median(repeats, known_figure("p50")),
+                       gain_of_median(repeats, known_figure("p99")),
+                       false};
+  for (const row& r : repeats) {
+    if (!r.bound) continue;
+    all.throughput = all.throughput || r.affected.throughput;
+    all.from_quantile = std::min(all.from_quantile, r.affected.from_quantile);
+    all.is_own_limit = all.is_own_limit || r.affected.is_own_limit;
+  }
+  return all;
+}
+
 void add_reasons(std::vector<message>& to, const std::vector<message>& from) {
   for (const message& m : from) {
     const auto same = [&](const message& other) {
@@ -111,11 +141,7 @@ row merged(std::vector<row> repeats) {
   one.intervals.resize(one.values.size());
   for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
   one.bound = std::ranges::any_of(repeats, &row::bound);
-  for (const auto part :
-       {&affected_metrics::throughput, &affected_metrics::median, &affected_metrics::tail}) {
-    const auto is_limited = [part](const row& r) { return r.bound && r.affected.*part; };
-    if (one.bound) one.affected.*part = std::ranges::any_of(repeats, is_limited);
-  }
+  if (one.bound) one.affected = merged_noise(repeats);
   one.reasons.clear();
   for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
   // Violations and their cause, and a lost server, also count in runs that are left out.

@@ -44,7 +44,11 @@ std::string exclusion_text(const json& content, const row& r) {
                        r.only_stale_tokens ? " of fencing token order" : "",
                        cause ? "; " + text_of(*cause) : "");
   }
-  if (r.untested) return text_of(*r.untested);
+  if (r.untested) {
+    const bool was_probed =
+        std::ranges::any_of(r.obligations.all(), &verdicts::obligation::is_note);
+    return text_of(*r.untested) + (was_probed ? "; the lock probe passed" : "");
+  }
   if (r.lock_state() == verdicts::lock_state::unknown) return unknown_text(r);
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
@@ -77,11 +81,13 @@ std::string figures_text(const json& content, const row& r) {
   if (r.only_noise) return "INVALID: host noise distorted the timings";
   if (!r.valid) return "INVALID: do not use these results";
   if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
-  if (r.bound) return "limited by the load generator: actual performance is at least this good";
+  if (r.bound && r.affected.is_own_limit)
+    return "limited by the load generator: actual performance is at least this good";
   std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
   if (content.at("verdict").at("saturated").get<bool>()) {
     text += "; saturated: the lock could not keep up";
   }
+  if (r.bound) text += "; a marked value may be better on a quieter machine";
   return text;
 }
 
@@ -250,8 +256,8 @@ json data_of(const json& content, const row& r) {
   const bool has_both = (has_refused_percentile(r) || r["p50"].censored) && r["granted_p50"].value;
   data["grants_text"] = has_both ? json(grants_text(r, "  ")) : json();
   data["rate"] = rate_text_of(content, r);
-  data["bound"] = r.bound && r.affected.tail;
-  data["median_bound"] = r.bound && r.affected.median;
+  data["bound"] = r.bound;
+  data["bound_from"] = r.affected.from_quantile;
   data.update(load_data(content));
   data.update(wait_data(content));
   return data;

@@ -166,8 +166,7 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) 
   freezing& f = r.self.frozen;
   f.share = static_cast<double>(sum_ns) / (window * workers);
   f.worst_share = static_cast<double>(most_ns) / window;
-  f.longest_ns = std::ranges::max(all, {}, &freeze::for_ns).for_ns;
-  f.attempts = static_cast<double>(all.size() * r.job.clients_in_all()) / workers;
+  for (const freeze& one : all) f.lengths_ns.push_back(static_cast<double>(one.for_ns));
   f.sentence = describe(r, all, stood_ns);
   const auto groups = grouped(all);
   for (std::size_t i = 0; i < std::min(groups.size(), most_marks); ++i) {

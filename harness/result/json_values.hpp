@@ -63,6 +63,8 @@ json deadlocks_section(const result& r);
 
 // Defined in load_json.cpp.
 json bottleneck_section(const result& r);
+json noise_section(const result& r);
+json server_section(const result& r);
 json stages_section(const result& r);
 json trace_section(const result& r);
 

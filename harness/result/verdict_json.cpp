@@ -31,6 +31,26 @@ json progress_section(const result& r) {
           {"unserved", std::move(unserved)},      {"stopped_ns", r.progress.stopped_ns}};
 }
 
+json noise_section(const result& r) {
+  const noise::range& range = r.verdict.range;
+  json best = json::array();
+  for (std::size_t i = 0; i < noise::quantiles.size(); ++i) {
+    const std::optional<double> ns = range.best_ns.at(i);
+    if (ns) best.push_back({{"q", noise::quantiles.at(i)}, {"value_ns", std::llround(*ns)}});
+  }
+  const char* const source = r.verdict.is_own_limit ? "load_generator" : "host";
+  return {{"source", range.marks_any() ? json(source) : json()},
+          {"marks_tps", range.marks_tps},
+          {"marks_from_quantile", range.marks_from ? json(*range.marks_from) : json()},
+          {"changes_answer", range.changes_answer},
+          {"tps_gain", range.tps_gain},
+          {"failed_share", range.failed_share},
+          {"best_latencies", std::move(best)},
+          {"time_factor", range.time_factor},
+          {"stalls_ns", std::llround(range.stalls_ns)},
+          {"backlog_ns", std::llround(range.backlog_ns)}};
+}
+
 json unexcused_section(const result& r) {
   if (r.faults.empty()) return {};
   const trouble own = unexcused_trouble(r);

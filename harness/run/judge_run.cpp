@@ -7,8 +7,10 @@
 #include "harness/config/operations.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/server_causes.hpp"
 #include "harness/result/shortfalls.hpp"
 #include "harness/result/standby.hpp"
+#include "harness/result/wait_analysis.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/run/external_client.hpp"
 #include "harness/run/run_job.hpp"
@@ -108,6 +110,49 @@ void measure_delivery(result& r) {
     load.hold_s = std::chrono::duration<double>(*r.trace->mean_hold).count();
   }
   m.least_clients = busy_clients(load, r.idle_latency);
+}
+
+noise::evidence noise_evidence_of(const result& r) {
+  const auto mean_ns = [&r](series s) { return r.totals[s].empty() ? 0 : r.totals[s].mean_ns(); };
+  const auto quantile_ns = [&r](series s, double q) {
+    return static_cast<double>(r.totals[s].value_at_quantile(q));
+  };
+  noise::evidence seen{.responses = r.responses(),
+                       .tps = r.tps(),
+                       .wait_ns = static_cast<double>(r.job.shortest_wait().count())};
+  noise::stalls& host = seen.stalls;
+  host.wake_delays = &r.hiccup;
+  // A participant that the job pauses starts its attempts late too.
+  if (r.job.participants == 0 || !has_harmful_faults(r.job))
+    host.start_delays = &r.totals[series::timer_lag];
+  host.freezes_ns = r.self.frozen.lengths_ns;
+  host.workers = std::max(1U, r.workers);
+  host.window_ns = static_cast<double>(std::max<std::int64_t>(1, r.window_ns));
+  host.attempt_ns =
+      mean_ns(series::service) + (r.found.waits.contended > 0 ? mean_ns(series::release) : 0);
+
+  const double planned_hold_ns =
+      r.trace ? mean_ns(series::hold) : 1e9 * arrival_load_of(r.job, r.holders).hold_s;
+  const double hold_ns = std::min(planned_hold_ns, mean_ns(series::hold));
+  const double attempts_per_client =
+      static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.clients_in_all());
+  if (r.job.arrives_by_rate() && r.job.burst == 0) {
+    const double turn_ns = hold_ns + quantile_ns(series::release, 0.5);
+    host.utilization = std::max(
+        {busiest_key_share(r, turn_ns), server_cpu_share(r).value_or(0),
+         attempts_per_client * (turn_ns + quantile_ns(series::service, 0.1)) / host.window_ns});
+  }
+  const waits::split waited = r.found.waits.all();
+  const double at_lock_ns = std::max(1.0, waited.total_ns() - waited[waits::part::queued]);
+  seen.fixed_latency_share =
+      waited[waits::part::held] / at_lock_ns * hold_ns / std::max(1.0, mean_ns(series::hold));
+  const double variable_ns = ((mean_ns(series::response) - quantile_ns(series::response, 0)) *
+                              (1 - seen.fixed_latency_share)) +
+                             (mean_ns(series::hold) - hold_ns) + mean_ns(series::release) -
+                             quantile_ns(series::release, 0) + (2 * mean_ns(series::pipe));
+  seen.fixed_cycle_share =
+      std::clamp(1 - (attempts_per_client * variable_ns / host.window_ns), 0.0, 1.0);
+  return seen;
 }
 
 // Why there is nothing to judge, for a run whose lock answered no attempt in the window.
@@ -211,14 +256,13 @@ void judge_run(result& r, double cores) {
   measure_external_client(r);
   m.timer_lag_p99_ns = r.totals[series::timer_lag].value_at_quantile(0.99);
   m.hiccup_p999_ns = r.late_wakes.value_at_quantile(0.999);
-  m.hiccup_p99_of_time_ns = r.hiccup.value_at_quantile(0.99);
   measure_delivery(r);
   m.server_saturated = server_cpu_share(r).value_or(0) >= saturated_cpu_share;
   m.busiest_worker = r.busiest_worker;
   m.process_cpu = r.harness_cpu / cores;
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
-  r.verdict = judge(m);
-  r.bottleneck = find_bottleneck(r);
+  r.verdict = judge(m, noise_evidence_of(r));
+  r.account = account_for_time(r);
   apply_error_verdict(r);
   if (r.totals.counts.answered() == 0) {
     r.verdict.valid = r.verdict.bound = r.verdict.only_noise = false;
@@ -226,6 +270,7 @@ void judge_run(result& r, double cores) {
   }
   judge_takeover(r);
   apply_shortfalls(r);
+  r.bottleneck = find_bottleneck(r);
   note_caps(r);
   note_long_waits(r);
 }

@@ -8,9 +8,9 @@ namespace {
 // Of two records of one obligation, the one with the higher number stays.
 int precedence(const obligation& o) {
   const bool one_proof_is_enough = o.of == kind::exclusion || o.of == kind::lock_probe;
-  if (o.is == state::refuted) return 4;
-  if (o.is == state::proven) return one_proof_is_enough ? 3 : 0;
-  return o.why == message("") ? 1 : 2;
+  if (o.is == state::refuted) return 5;
+  if (o.is == state::proven) return one_proof_is_enough ? 4 : 0;
+  return o.why == message("") ? 1 : o.is_note() ? 2 : 3;
 }
 
 }  // namespace

@@ -39,6 +39,9 @@ inline constexpr std::size_t kind_count = static_cast<std::size_t>(kind::full_sp
 
 enum class state : std::uint8_t { unknown, proven, refuted };
 
+// The cause of untested exclusion, if the job has no contention and the lock probe passed.
+inline constexpr const char* no_contention = "no_contention";
+
 struct obligation {
   kind of = kind::completed;
   std::string subject{};  // a row or a limit; empty for the whole run or command
@@ -46,6 +49,9 @@ struct obligation {
   std::uint64_t observations = 0;
   message why{""};      // empty if nothing has been observed yet
   std::string cause{};  // one word for programs, such as "server_lost"; may be empty
+
+  // Unknown, but nothing that the user could act on, so it does not lower the grade.
+  bool is_note() const { return is == state::unknown && cause == no_contention; }
 };
 
 class ledger {

@@ -202,6 +202,13 @@ class run_evidence {
     }
   }
 
+  // Each limit is judged with the range of its own metric, so the limits are a run's answer.
+  bool noise_matters() const {
+    if (at("/verdict/bound").is_null()) return false;
+    if (at("/verdict/noise/source").is_null() || reason(finding_type::starved)) return true;
+    return at("/verdict/noise/changes_answer") == true && !has_limits_;
+  }
+
   // An INVALID run refutes the first of these obligations that explains it. Noise only makes a lock
   // look slower, so a run with limits leaves the decision to them.
   void read_validity() {
@@ -214,7 +221,7 @@ class run_evidence {
       blamed = kind::calls_answered;
     } else if (!is_valid && !is_excused) {
       blamed = kind::valid_timings;
-    } else if (!is_valid || !at("/verdict/bound").is_null()) {
+    } else if (!is_valid || noise_matters()) {
       blamed = kind::full_speed;
     }
     const bool is_explained =
@@ -236,8 +243,13 @@ class run_evidence {
     if (of == kind::load_delivered || of == kind::calls_answered || count("/samples") == 0) {
       return first_reason();
     }
-    if (const auto starved = reason(finding_type::starved)) return *starved;
+    const auto& source = at("/verdict/noise/source");
+    if (const auto starved = reason(finding_type::starved)) {
+      return source.is_null() ? *starved : message{"verdict_starved", starved->values};
+    }
     if (of == kind::valid_timings) return first_reason();
+    if (!source.is_null())
+      return {source == "host" ? "verdict_busy_host" : "verdict_own_limit", {}};
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
   }
 
@@ -368,6 +380,16 @@ class run_evidence {
     return always_failed || was_passed_over || waited_throughout;
   }
 
+  // A job with a fault asks whether exclusion survives it. Earlier formats keep their reservation.
+  bool needs_no_contention(const message& why) const {
+    if (at("/verdict/noise").is_null() || at("/verdict/probe/state") != "passed" ||
+        has_harmful_faults())
+      return false;
+    const std::uint64_t clients = count("/run/instances") * count("/run/clients_per_instance");
+    return why.is(finding_type::untested_without_contention) ||
+           (why.is(finding_type::untested_without_holds) && count("/run/keys") > clients);
+  }
+
   // A violation counts in any run. Its absence counts only if the experiment took place.
   void read_exclusion() {
     if (const std::uint64_t violations = count("/verdict/violations"); violations > 0) {
@@ -375,7 +397,8 @@ class run_evidence {
       return found_.refute(kind::exclusion, {id, {std::to_string(violations)}});
     }
     if (const auto& untested = at("/verdict/untested"); !untested.is_null()) {
-      return found_.leave_open(kind::exclusion, saved_message(untested));
+      const message why = saved_message(untested);
+      return found_.leave_open(kind::exclusion, why, needs_no_contention(why) ? no_contention : "");
     }
     if (!is_complete() || at("/verdict/incomplete") == true || at("/verdict/held") != true) {
       return found_.leave_open(kind::exclusion);

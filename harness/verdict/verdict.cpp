@@ -88,7 +88,7 @@ std::string_view name_of(lock_state s) {
 }
 
 grade grade_of(const obligation& o) {
-  return o.is == state::proven ? grade::pass : consequence_of(o).allows;
+  return o.is == state::proven || o.is_note() ? grade::pass : consequence_of(o).allows;
 }
 
 std::string sentence_of(const obligation& o, language in) {
@@ -140,7 +140,7 @@ verdict conclude(ledger obligations) {
 
   verdict v;
   v.findings_ = obligations.all();
-  std::erase_if(v.findings_, [](const obligation& o) { return o.is == state::proven; });
+  std::erase_if(v.findings_, [](const obligation& o) { return grade_of(o) == grade::pass; });
   std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
     // "INVALID" says more than "UNDECIDED", unless the lock stopped granting.
     const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown &&

@@ -118,7 +118,7 @@ std::vector<report::row> table_record::checked_rows() const {
   for (const recorded_row& row : rows) {
     if (!row.runs.empty() || !row.failure.empty()) all.push_back(merged(row));
   }
-  report::cross_check(all);
+  report::cross_check(all, shape == report::layout::overview);
   return all;
 }
 

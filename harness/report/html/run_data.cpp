@@ -100,12 +100,13 @@ void add_verdict(const subject& s, json& data) {
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
   data["fewer_than"] = rare ? with_separators(fmt::format("{:.0f}", std::floor(1 / below))) : "";
-  const bool is_doubtful = r.bound || r.stuck() || r.unexpected_errors;
+  const bool is_doubtful = (r.bound && !v.is_green()) || r.stuck() || r.unexpected_errors;
   const tone trust = !r.valid       ? tone::bad
                      : is_doubtful  ? tone::doubtful
                      : v.is_green() ? tone_of(v)
                                     : tone::plain;
   data["suffices_for_limits"] = r.only_noise && v.is() == verdicts::grade::qualified;
+  data["is_own_limit"] = r.affected.is_own_limit;
   data["trust"] = box_class(trust);
   data["shade_of_figures"] = word_class(trust);
   data["figures_are"][!r.complete           ? "incomplete"
@@ -239,8 +240,8 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"figures", figures_word(s)},
             {"complete", r.complete},
             {"valid", r.valid},
-            {"bound", r.bound && r.affected.tail},
-            {"median_bound", r.bound && r.affected.median},
+            {"bound", r.bound},
+            {"bound_from", r.affected.from_quantile},
             {"reasons", reasons},
             {"why", fmt::format("{}", fmt::join(reasons, "; "))},
             {"notes", s.notes},
@@ -262,7 +263,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   add_charts(s, sheet, data);
   data["counters"] = server_counters(s);
   data["floor"] = with_separators(shown_number(s.at({"harness", "floor", "cycles_per_s"}), 0));
-  data["harness_times"] = {{"bound", false}, {"median_bound", false}};
+  data["harness_times"] = {{"bound", false}};
   data["facts"] = json::array();
   add_facts("", s.at({"run"}), data["facts"]);
   add_facts("", s.at({"provenance"}), data["facts"]);

@@ -39,7 +39,7 @@ std::vector<double> even_edges(double window_s, std::size_t stretches) {
 // Response or service of all attempts: from the log, else the few quantiles of run.json.
 curve acquire_curve(const subject& s, const char* which, const char* name,
                     const stats::histogram& granted) {
-  const bool bound = s.in_table.bound;
+  const bool bound = s.in_table.bound && s.in_table.affected.includes_quantile(0.5);
   curve summary = curve_of_summary(name, s.at({"quantiles", which, "quantiles"}), bound);
   if (granted.empty()) return summary;
   curve whole = curve_of(name, {granted, s.not_granted()}, bound);
@@ -229,13 +229,15 @@ json banner_of(const verdicts::verdict& v) {
 std::string figures_word(const subject& s) {
   if (!s.in_table.complete) return "incomplete";
   if (!s.in_table.valid) return "INVALID";
-  return s.in_table.bound ? "generator-limited" : s.in_table.unexpected_errors ? "errors" : "valid";
+  return s.in_table.bound && s.in_table.affected.is_own_limit ? "generator-limited"
+         : s.in_table.unexpected_errors                       ? "errors"
+                                                              : "valid";
 }
 
 std::string state_of(const subject& s) {
   if (verdict_of(s) == "broken" || s.in_table.stuck()) return "broken";
   if (!s.in_table.valid) return "invalid";
-  return s.in_table.bound ? "bound" : "";
+  return s.in_table.is_bound(known_figure("tps")) ? "bound" : "";
 }
 
 }  // namespace lockmark::report::html

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "harness/measure/noise.hpp"
 #include "harness/measure/recorder.hpp"
 #include "studies/capacity/model/observed.hpp"
 
@@ -38,11 +39,6 @@ double time_without_queue_s(const stats::histogram& calls) {
   constexpr double without_queuing = 0.05;  // a share of the calls, even near the limit
   if (calls.count() < fewest_calls) return 0;
   return static_cast<double>(calls.value_at_quantile(without_queuing)) / 1e9;
-}
-
-double share_above(const stats::histogram& h, std::int64_t ns) {
-  if (h.empty() || ns >= h.max_ns()) return 0;
-  return 1 - (static_cast<double>(h.count_at_or_below(ns)) / static_cast<double>(h.count()));
 }
 
 }  // namespace
@@ -252,23 +248,26 @@ step_noise step_meter::noise() const {
 // The noise must be frequent enough to explain the number of late attempts, and long enough to
 // explain their latency. Otherwise the step would have failed without it.
 bool step_meter::is_disturbed(const probe_result& r, double steal_share) const {
-  constexpr double backlog_factor = 4;  // the queue after a lag delays further attempts
-  constexpr double notable_steal = 0.02;
-  const double stolen = steal_share > notable_steal ? steal_share : 0;
+  constexpr double usual_utilization = 0.75;  // of a step near the limit
+  const noise::stalls host{
+      .wake_delays = &loop_lag_, .start_delays = &timer_lag_, .utilization = usual_utilization};
+  const double stolen = steal_share > noise::least_steal ? steal_share : 0;
   const auto granted = static_cast<double>(responses_.count());
   const auto failed = static_cast<double>(failed_);
   bool any_lag = false;
   for (std::size_t i = 0; i < objectives_.size(); ++i) {
     const objective& goal = objectives_[i];
-    const double lagged = std::max({share_above(timer_lag_, goal.limit_ns / 2),
-                                    share_above(loop_lag_, goal.limit_ns / 2), stolen});
+    const double late_ns = static_cast<double>(goal.limit_ns) / 2;
+    const double lagged = std::max(host.longest_ns() > late_ns ? host.delayed_share(late_ns) : 0,
+                                   host.queue_factor() * stolen);
     // Stolen time can stall a local server while the load generator keeps running.
     const double stall_s = stolen > 0 && !stalls_s_[i].empty() ? std::ranges::max(stalls_s_[i]) : 0;
     const std::int64_t reach_ns =
         goal.limit_ns + std::llround(2e9 * std::max(noise().longest_lag_s, stall_s));
     const double beyond =
-        (granted * share_above(responses_, reach_ns)) + (reach_ns < wait_ns_ ? failed : 0);
-    if (r.objectives[i].late.share - (backlog_factor * lagged) > goal.allowed() ||
+        (granted * noise::share_above(&responses_, static_cast<double>(reach_ns))) +
+        (reach_ns < wait_ns_ ? failed : 0);
+    if (r.objectives[i].late.share - lagged > goal.allowed() ||
         beyond > goal.allowed() * (granted + failed))
       return false;
     any_lag = any_lag || lagged > 0;

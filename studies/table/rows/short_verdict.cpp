@@ -55,15 +55,14 @@ std::vector<std::string> finding_lines(const sheet& to) {
 }
 
 std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
-  const auto was_disturbed = [](const row& r) {
-    return std::ranges::any_of(r.reasons, is_host_noise, &message::type);
-  };
-  const auto was_limited = [](const row& r) {
-    return std::ranges::any_of(r.reasons, is_generator_limit, &message::type);
-  };
-  const char* id = "short_low_peak";
-  if (std::ranges::any_of(rows, was_limited)) id = "short_generator";
-  if (std::ranges::any_of(rows, was_disturbed)) id = "short_busy";
+  std::size_t limited = 0, disturbed = 0;
+  for (const row& r : rows) {
+    if (!r.obligations.has(verdicts::kind::full_speed, verdicts::state::refuted)) continue;
+    ++(r.affected.is_own_limit ? limited : disturbed);
+  }
+  const char* const id = disturbed > limited ? "short_busy"
+                         : limited > 0       ? "short_generator"
+                                             : "short_low_peak";
   const std::string text = sentence_of({id, {}}, to.in);
   return to.is_brief ? sentence_of({"short_see_verbose", {text}}, to.in) : text;
 }

@@ -1,0 +1,27 @@
+// The thresholds of the noise model; see harness/measure/noise.hpp.
+#pragma once
+
+namespace lockmark::noise {
+
+// Even a quiet host can take this long to wake a thread.
+inline constexpr double usual_wake_ns = 2e5;
+// A thread can wait this long for a core that the run itself is using, which costs no throughput.
+inline constexpr double time_slice_ns = 1e7;
+// Less CPU steal than this is within the error of its counter.
+inline constexpr double least_steal = 0.02;
+// If lockmark was the limit, its share of the time is unknown, and is assumed to be at most this.
+inline constexpr double largest_loss = 0.9;
+// A queue is assumed to be idle for at least this share of the time, so that a backlog ends.
+inline constexpr double least_spare_share = 0.01;
+
+// A gain is the factor by which a quiet host could have improved a value. Above these, the value is
+// marked as a bound. Below them, two runs on a quiet host differ as much.
+inline constexpr double marked_tps_gain = 1.02;
+inline constexpr double marked_median_gain = 1.05;
+inline constexpr double marked_tail_gain = 1.1;
+
+// Above these, a reader would draw another conclusion, so a PASS gets a reservation.
+inline constexpr double reserved_tps_gain = 1.1;
+inline constexpr double reserved_median_gain = 1.25;
+
+}  // namespace lockmark::noise
