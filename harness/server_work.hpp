@@ -26,7 +26,7 @@ struct server_work {
   work_effect effect = work_effect::stalls_server;
   std::string name{};    // a noun phrase: "the log sync", "HGETALL"
   std::string server{};  // keeps the reports of several servers apart
-  // Totals since the server started, and the usual length. Any two of them give the third.
+  // Totals since the server started. A server without a total time gives the usual length.
   std::uint64_t events = 0;
   std::uint64_t total_us = 0;
   std::uint64_t each_us = 0;

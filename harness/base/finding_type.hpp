@@ -52,6 +52,8 @@ enum class finding_type : std::uint8_t {
 
   // Remarks on a run or a row.
   idle_key,
+  late_retry,
+  waited_for_client,
   drift,
   ipc_overhead,
   partly_checked,

@@ -50,7 +50,8 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_late_retry",
              "waiters retry late: after a release, the key stays free for {} on average. Shorten "
              "the job's retry delay",
-             "等待者重试过晚：释放之后，键平均空闲 {}。请缩短任务的重试间隔（retry）"},
+             "等待者重试过晚：释放之后，键平均空闲 {}。请缩短任务的重试间隔（retry）",
+             finding_type::late_retry},
     sentence{"bottleneck_hidden_pool",
              "a hidden pool or a shared local lock in the client: waits for free keys end when the "
              "same process releases another key. Enlarge that pool, or use more instances",
@@ -100,6 +101,66 @@ constexpr auto sentences = std::to_array<sentence>({
              "lockmark 无法确认该服务器是否仍在回复；{}"},
     sentence{"bottleneck_server_cpu", "the server's CPU, which was {} % busy",
              "服务器 CPU，使用率为 {} %"},
+    sentence{"bottleneck_other_client",
+             "the server stalled: {} from another client took {} each time, and {} % of all the "
+             "time. Move that work to another server",
+             "服务器停顿：其他客户端的 {} 每次耗时 {}，共占 {} % 的时间。请将其移"
+             "到其他服务器"},
+    sentence{"bottleneck_server_stall",
+             "the server stalled: {} took {} each time, and {} % of all the time",
+             "服务器停顿：{} 每次耗时 {}，共占 {} % 的时间"},
+    sentence{"bottleneck_server_step",
+             "the server: {} takes about {} of each call's {}",
+             "服务器：{} 耗时约 {}，而每次调用共 {}"},
+    sentence{"bottleneck_server_wait",
+             "the server: {} took about {} % of the time in calls",
+             "服务器：{} 约占调用时间的 {} %"},
+    sentence{"bottleneck_server_blocked",
+             "the server: {} from another client blocked the calls for about {} % of their time",
+             "服务器：其他客户端的 {} 使调用阻塞了约 {} % 的时间"},
+    sentence{"bottleneck_server_shared",
+             "other clients: the server was {} % busy, and ran {} times as many commands as "
+             "this run sent. Move that work to another server",
+             "其他客户端：服务器繁忙度为 {} %，执行的命令数是本次运行所发的 {} 倍。请"
+             "将其移到其他服务器"},
+    sentence{"bottleneck_both_cpus",
+             "the CPUs of lockmark and the server, which wait for each other and were {} % and "
+             "{} % busy",
+             "lockmark 与服务器的 CPU：二者互相等待，繁忙度分别为 {} % 和 "
+             "{} %"},
+    sentence{"bottleneck_machine_cpu",
+             "this machine's CPU: the clients and any local servers used {} of its {} cores",
+             "本机 CPU：客户端和本地服务器使用了 {} 个核（共 {} 个）"},
+    sentence{"bottleneck_host_stalls",
+             "this machine: it stalled the load generator. Measure on a quieter one",
+             "本机：压测程序被停顿。请在更空闲的机器上测量"},
+    sentence{"bottleneck_stalled_calls",
+             "unknown: an acquire usually takes {}, but up to {} although its key is free. The "
+             "client, the network or the server pauses, and the server reports no cause",
+             "未知：获取通常耗时 {}，但在键空闲时最长达 {}。客户端、网络或服务器出现停顿"
+             "，而服务器未报告原因"},
+    sentence{"bottleneck_thinking",
+             "none: nothing is saturated, and the clients think for {} % of their time",
+             "无：没有资源饱和，客户端 {} % 的时间在思考"},
+    sentence{"bottleneck_burst",
+             "a hot key: {} holds of {} do not fit into a wait of {}. Use more keys, shorter "
+             "holds or a longer wait",
+             "热点键：{} 次、每次 {} 的持有无法在 {} 的等待内完成。请使用更多键、缩"
+             "短持有或延长等待"},
+    sentence{"tail_behind_holders",
+             "the slowest attempts waited for other holders of their key",
+             "最慢的请求在等待其键的其他持有者"},
+    sentence{"cost_polling",
+             "polling: waiters sent {} commands per grant, or {}/s. A longer retry delay needs "
+             "fewer",
+             "轮询：每次授予对应等待者发送的 {} 条命令，即 {}/s。延长重试间隔可以减少"
+             "命令"},
+    sentence{"cost_commands",
+             "the server received {} commands per grant, or {}/s",
+             "服务器对每次授予收到 {} 条命令，即 {}/s"},
+    sentence{"cost_items",
+             "the server gained {} {} per grant, and still had these {} after the load",
+             "每次授予使服务器增加 {} {}，负载结束后仍保留 {} 个"},
     sentence{"bottleneck_server_disk", "the server's disk, which spent {} % of the time in fsync",
              "服务器磁盘，有 {} % 的时间用于 fsync"},
     sentence{"bottleneck_server",
@@ -195,7 +256,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "the load was not delivered: the load generator did not complete {} % of the attempts",
              "负载未达到：压测程序未完成 {} % 的尝试"},
     sentence{"waited_for_client", "{} % of the attempts found no idle client",
-             "{} % 的尝试没有空闲客户端可用"},
+             "{} % 的尝试没有空闲客户端可用",
+             finding_type::waited_for_client},
     sentence{"locks_not_held",
              "{} of {} granted locks were not held at their release, although no fault "
              "explains it and the lease had not ended; check that the client takes the lock",

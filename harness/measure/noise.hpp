@@ -55,6 +55,7 @@ struct evidence {
 };
 
 inline constexpr std::array quantiles{0.5, 0.9, 0.95, 0.99, 0.999, 0.9999};
+inline constexpr std::size_t p99_index = 3;
 
 struct range {
   double tps_gain = 1;

@@ -99,6 +99,9 @@ json burst_text(const json& burst) {
 
 json load_data(const json& content) {
   json data{{"limited_by", optional_field(content, "/verdict/bottleneck/text")},
+            {"also_limited_by", optional_field(content, "/verdict/bottleneck/second/text")},
+            {"slow_tail", optional_field(content, "/verdict/bottleneck/tail/text")},
+            {"server_costs", optional_field(content, "/server/costs")},
             {"replayed", optional_field(content, "/trace")},
             {"stage_lines", json::array()},
             {"operation_lines", json::array()},

@@ -182,7 +182,7 @@ class brief_entries {
     // A run that broke off may not have reached its load, so more clients are no advice.
     if (row_.complete || look(run_.content, {"verdict", "bottleneck", "kind"}) != "clients")
       copy("bottleneck");
-    for (const char* label : {"deadlock", "hang"}) copy(label);
+    for (const char* label : {"deadlock", "hang", "slow tail", "server"}) copy(label);
     copy("requests").may = when_short::omit;
     if (needs_commands(run_.content)) copy("commands").may = when_short::omit;
     if (has_notable_log(run_.content)) copy("logged");

@@ -8,7 +8,8 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
   SOURCES attempts_json.cpp bottleneck.cpp client_json.cpp deadlocks.cpp
     error_verdict.cpp excuses.cpp failure_causes.cpp folder.cpp late_grants.cpp
     freezes.cpp load_json.cpp progress_rules.cpp result_json.cpp result_sections.cpp shortfalls.cpp
-    recoveries.cpp standby.cpp unserved_findings.cpp
+    load_causes.cpp recoveries.cpp server_causes.cpp standby.cpp time_account.cpp
+    unserved_findings.cpp
     verdict_json.cpp wait_analysis.cpp waits_json.cpp
   USES lm_measure lm_verdict nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE build_info.cpp)

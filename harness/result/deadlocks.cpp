@@ -39,7 +39,7 @@ std::string orders_to_change(const config::job& job) {
 }
 
 // A server that does not detect deadlocks lets the inserts time out.
-std::optional<bottleneck> blocked_inserts(const result& r) {
+std::optional<cause> blocked_inserts(const result& r) {
   const bool may_lock_gaps = found_in(r.job.options, "rows") == "on_demand" &&
                              found_in(r.job.options, "isolation") != "read_committed";
   const std::uint64_t timed_out = r.totals.counts[counter::refused_deadline];
@@ -47,11 +47,11 @@ std::optional<bottleneck> blocked_inserts(const result& r) {
   if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < 0.5)
     return std::nullopt;
   const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
-  return bottleneck{"deadlock", {"bottleneck_gap_locks", {whole_percent(share)}}};
+  return cause{cause_kind::deadlock, {"bottleneck_gap_locks", {whole_percent(share)}}};
 }
 
 // A shared server also counts the deadlocks of other programs, so the run must show an effect.
-std::optional<bottleneck> counted_by_server(const result& r) {
+std::optional<cause> counted_by_server(const result& r) {
   constexpr std::uint64_t fewest = 3;
   std::uint64_t deadlocks = 0;
   for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
@@ -62,7 +62,7 @@ std::optional<bottleneck> counted_by_server(const result& r) {
                            std::ranges::any_of(r.logged_errors.texts, names_one);
   const bool are_frequent = deadlocks >= fewest && 100 * deadlocks >= r.grants_in_all;
   if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
-  return bottleneck{"deadlock", {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
+  return cause{cause_kind::deadlock, {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
 }
 
 }  // namespace
@@ -96,30 +96,31 @@ std::string describe_deadlocks(const result& r) {
 }
 
 // A cycle keeps at least two clients waiting until one of them gives up.
-std::optional<bottleneck> find_deadlocks(const result& r, double busy_ns) {
+std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
   const std::uint64_t deadlocks = deadlocks_of(r);
   if (deadlocks == 0) {
-    std::optional<bottleneck> reported = counted_by_server(r);
+    std::optional<cause> reported = counted_by_server(r);
     return reported ? reported : blocked_inserts(r);
   }
   const std::uint64_t timed_out = std::min(deadlocks, r.totals.counts[counter::refused_deadline]);
   const double lost_ns =
       2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());
   if (100 * deadlocks < r.attempts() && 10 * lost_ns < busy_ns) return std::nullopt;
-  return bottleneck{"deadlock", {"bottleneck_deadlocked", {fmt::to_string(deadlocks)}}};
+  return cause{cause_kind::deadlock, {"bottleneck_deadlocked", {fmt::to_string(deadlocks)}}};
 }
 
 // The wait for the second connection matters once it outweighs the time that the job means to hold
 // its keys.
-std::optional<bottleneck> find_starved_holders(const result& r) {
+std::optional<cause> find_starved_holders(const result& r) {
   const auto waited_ns = static_cast<double>(r.totals.work_pool_wait_ns);
   const auto held_ns = static_cast<double>(r.totals[series::hold].sum_ns());
   const bool is_notable = waited_ns > held_ns && 10 * waited_ns > static_cast<double>(r.window_ns);
   if (r.job.work != work_pool::same || !is_notable) return std::nullopt;
-  return bottleneck{"pool",
-                    {"bottleneck_second_connection",
-                     {whole_percent(waited_ns / (waited_ns + held_ns)),
-                      fmt::to_string(r.job.connections.pool_size)}}};
+  return cause{cause_kind::pool,
+               {"bottleneck_second_connection",
+                {whole_percent(waited_ns / (waited_ns + held_ns)),
+                 fmt::to_string(r.job.connections.pool_size)}},
+               resource::pool};
 }
 
 }  // namespace lockmark::run

@@ -18,7 +18,7 @@ std::string describe_deadlocks(const result& r);
 
 // Each returns nothing unless this cause limited the run. `busy_ns` is the time that all clients
 // spent in attempts.
-std::optional<bottleneck> find_deadlocks(const result& r, double busy_ns);
-std::optional<bottleneck> find_starved_holders(const result& r);
+std::optional<cause> find_deadlocks(const result& r, double busy_ns);
+std::optional<cause> find_starved_holders(const result& r);
 
 }  // namespace lockmark::run

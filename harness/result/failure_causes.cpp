@@ -94,15 +94,14 @@ message describe_hang(const result& r) {
   return {"hang_server_replies", {keys + pool_hint(r)}};
 }
 
-std::optional<bottleneck> find_hang(const result& r) {
+bool client_hangs(const result& r) {
   const bool most_hang =
       r.how == ending::server_lost || 2 * r.totals.errors.hung_clients >= r.job.clients_in_all();
-  if (!has_hung(r) || !most_hang || r.server_replied != true) return std::nullopt;
-  return bottleneck{.kind = "hang", .advice = {"bottleneck_hang", {}}};
+  return has_hung(r) && most_hang && r.server_replied == true;
 }
 
 // Timeouts behind a holder need no further explanation, even if the library logs each of them.
-std::optional<bottleneck> find_logged_errors(const result& r) {
+std::optional<cause> find_logged_errors(const result& r) {
   if (r.logged_errors.texts.empty() || has_harmful_faults(r.job)) return std::nullopt;
   const tally& n = r.totals.counts;
   const bool waited_for_holders = r.found.waits.all().share(waits::part::free) < 0.25;
@@ -113,18 +112,18 @@ std::optional<bottleneck> find_logged_errors(const result& r) {
     return std::nullopt;
   }
   const double share = static_cast<double>(n.not_granted()) / static_cast<double>(n.attempts());
-  return bottleneck{"errors", {"bottleneck_logged", {whole_percent(share)}}};
+  return cause{cause_kind::errors, {"bottleneck_logged", {whole_percent(share)}}};
 }
 
-std::optional<bottleneck> find_leak(const result& r) {
+std::optional<cause> find_leak(const result& r) {
   const bool has_cost = 100 * r.totals.counts.not_granted() >= r.attempts() ||
                         r.found.waits.all().share(waits::part::free) >= 0.25;
   if (!r.progress.leaks() || !has_cost) return std::nullopt;
-  return bottleneck{"outage", {"bottleneck_leak", {}}};
+  return cause{cause_kind::outage, {"bottleneck_leak", {}}, resource::outage};
 }
 
 // Waiting for a server that does not answer looks like waiting for a key.
-std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
+std::optional<cause> find_outage(const result& r, double busy_ns) {
   constexpr double shortest_outage_ns = 2e8;
   constexpr double gaps_per_outage = 20;
   constexpr double notable_share = 0.25;
@@ -132,18 +131,19 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
   const auto stall_ns = static_cast<double>(unserved_in_gap_ns(r));
   if (stall_ns < shortest_outage_ns || r.job.is_standby()) return std::nullopt;
-  const auto outage = [gap_ns](const char* id) {
-    return bottleneck{"outage", {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}};
+  const auto outage = [gap_ns](const char* id, double cost_ns) {
+    return cause{
+        cause_kind::outage, {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}, resource::outage, cost_ns};
   };
   const char* const no_reply = r.client ? "bottleneck_no_return" : "bottleneck_no_reply";
-  if (r.how == ending::server_lost) return outage(no_reply);
+  if (r.how == ending::server_lost) return outage(no_reply, busy_ns);
 
   // Failures that are spread over the run are errors, not an outage.
   const double failed_ns =
       static_cast<double>(failed_calls(n)) * static_cast<double>(r.job.shortest_wait().count());
   const bool is_long = 10 * gap_ns >= static_cast<double>(r.window_ns) || gap_ns >= 1e9;
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
-    return outage(no_reply);
+    return outage(no_reply, failed_ns);
 
   // The longest gap leaves out the host's stalls, so the other gaps must do so too.
   const double awake_ns = static_cast<double>(r.window_ns) * (1 - r.self.frozen.worst_share);
@@ -161,7 +161,8 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
                                                  : static_cast<double>(r.job.clients_in_all());
   const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
   if (waiting * stall_ns < notable_share * all_ns) return std::nullopt;
-  return outage(server_kept_replying(r) ? "bottleneck_no_grant" : "bottleneck_stall");
+  return outage(server_kept_replying(r) ? "bottleneck_no_grant" : "bottleneck_stall",
+                busy_ns * waiting * stall_ns / all_ns);
 }
 
 }  // namespace lockmark::run

@@ -13,13 +13,15 @@ bool has_hung(const result& r);
 // Whether the server still replies, and who holds and awaits which key. REQUIRES: has_hung(r).
 message describe_hang(const result& r);
 
+// Whether most of them never returned, although the server still replies.
+bool client_hangs(const result& r);
+
 // Each returns nothing unless the evidence shows this cause.
-std::optional<bottleneck> find_hang(const result& r);
-std::optional<bottleneck> find_logged_errors(const result& r);
-// `busy_ns`: see wait_analysis.
-std::optional<bottleneck> find_outage(const result& r, double busy_ns);
+std::optional<cause> find_logged_errors(const result& r);
+// Also estimates the time that it cost. `busy_ns`: see wait_analysis.
+std::optional<cause> find_outage(const result& r, double busy_ns);
 
 // Keys that stayed locked until their lease expired.
-std::optional<bottleneck> find_leak(const result& r);
+std::optional<cause> find_leak(const result& r);
 
 }  // namespace lockmark::run

@@ -1,5 +1,6 @@
 // The sections of run.json about the load: its stages, its trace and its bottleneck.
 #include "harness/result/json_values.hpp"
+#include "harness/result/server_causes.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -12,13 +13,48 @@ json optional_number(const std::optional<double>& value) {
   return value ? number(*value) : json();
 }
 
+json cause_json(const std::optional<cause>& c) {
+  if (!c) return {};
+  return {{"kind", name_of(c->kind)},
+          {"text", text_of(c->advice)},
+          {"message", message_json(c->advice)}};
+}
+
+json account_json(const time_account& account) {
+  json all = json::array();
+  for (const cause& c : account.causes) {
+    all.push_back({{"kind", name_of(c.kind)},
+                   {"share", c.ns / account.waited_ns},
+                   {"text", text_of(c.advice)}});
+  }
+  return all;
+}
+
 }  // namespace
+
+json server_section(const result& r) {
+  json work = json::array();
+  for (const server_work& w : r.server_did.work) {
+    work.push_back({{"kind", name_of(w.kind)},
+                    {"name", w.name},
+                    {"server", text(w.server)},
+                    {"events", w.events > 0 ? json(w.events) : json()},
+                    {"total_ns", 1000 * w.total_us}});
+  }
+  return {{"work", std::move(work)},
+          {"item_unit", text(r.server_did.item_unit)},
+          {"items_per_grant", optional_number(items_per_grant(r))},
+          {"costs", texts_of(server_costs(r))}};
+}
 
 json bottleneck_section(const result& r) {
   if (!r.bottleneck) return {};
-  return {{"kind", r.bottleneck->kind},
+  return {{"kind", name_of(r.bottleneck->kind)},
           {"text", text_of(r.bottleneck->advice)},
           {"message", message_json(r.bottleneck->advice)},
+          {"second", cause_json(r.bottleneck->second)},
+          {"tail", cause_json(r.bottleneck->tail)},
+          {"account", account_json(r.account)},
           {"key_wait_share", number(r.bottleneck->key_wait_share)},
           {"pool_wait_share", number(r.bottleneck->pool_wait_share)},
           {"server_cpu_share", optional_number(server_cpu_share(r))},

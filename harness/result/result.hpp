@@ -16,6 +16,7 @@
 #include "harness/measure/host.hpp"
 #include "harness/measure/recorder.hpp"
 #include "harness/measure/resources.hpp"
+#include "harness/measure/server_report.hpp"
 #include "harness/measure/stage_meter.hpp"
 #include "harness/measure/validity.hpp"
 #include "harness/result/bottleneck.hpp"
@@ -179,6 +180,7 @@ struct result {
   traffic sent;
   server_counters server;       // deltas
   double server_counted_s = 0;  // the time that the deltas cover
+  server_report server_did;     // in that time
   std::vector<resource_use> resources;
   std::optional<bool> server_replied;  // after the load; unset if lockmark cannot ask it
   error_counts logged_errors;          // by an external client, during the load
@@ -196,6 +198,7 @@ struct result {
   self_measurement self;
   validity verdict;
   progress_verdict progress;
+  time_account account;
   std::optional<run::bottleneck> bottleneck;
   stability steady;
 

@@ -434,6 +434,7 @@ json to_json(const result& r) {
   j["fairness"] = fairness_section(r);
   j["cost_per_acquire"] = cost_section(r);
   j["resources"] = resources_section(r);
+  j["server"] = server_section(r);
   j["safety"] = safety_section(r);
   j["harness"] = harness_section(r);
   j["hosts"] = hosts_section(r);

@@ -40,20 +40,21 @@ std::optional<message> client_shortfall(const result& r) {
 
 // Attempts queued for a client. The lock is saturated only if it was the cause.
 std::optional<message> explain_backlog(result& r) {
-  if (!r.verdict.saturated || r.paced || !r.bottleneck) return std::nullopt;
+  if (!r.verdict.saturated || r.paced) return std::nullopt;
+  const resource limit = r.account.limit();
+  const bool was_served = r.self.unserved_share <= tolerated_unserved_share;
   // A starved run is a bound, with or without a backlog.
-  if (r.bottleneck->advice.id == "bottleneck_starved") return std::nullopt;
-  const std::string_view cause = r.bottleneck->resource();
-  if (cause != "clients" && cause != "load_generator") return std::nullopt;
+  const bool is_own =
+      limit == resource::load_generator ||
+      (limit == resource::host && !has_finding(r.verdict.reasons, finding_type::starved));
+  if (limit != resource::clients && !is_own && !(limit == resource::stalls && was_served))
+    return std::nullopt;
   r.verdict.saturated = false;
-  std::erase_if(r.verdict.reasons, [](const message& m) { return m.id == "dropped"; });
+  erase_findings(r.verdict.reasons, finding_type::dropped);
   const auto percent = [](double share) { return fmt::format("{:.3g}", 100 * share); };
-  if (cause == "clients") {
+  if (limit == resource::clients) {
     if (auto found = client_shortfall(r)) return found;
-    if (r.bottleneck->advice.id == "bottleneck_clients" && !has_harmful_faults(r.job)) {
-      r.bottleneck->advice = {"bottleneck_clients_queued", {percent(r.self.queued_share)}};
-    }
-  } else if (r.self.unserved_share > tolerated_unserved_share) {
+  } else if (!was_served) {
     return message{"generator_fell_behind", {percent(r.self.unserved_share)}};
   }
   r.verdict.reasons.push_back({"waited_for_client", {percent(r.self.queued_share)}});
@@ -85,8 +86,6 @@ void apply_shortfalls(result& r) {
   v.incomplete = v.incomplete || !all.empty();
   if (!v.incomplete) return;
   v.valid = v.only_noise = v.invalid_only_for_errors = false;
-  // The lock may or may not have kept up with a load that it never received.
-  if (r.bottleneck && r.bottleneck->kind == "none") r.bottleneck.reset();
 }
 
 }  // namespace lockmark::run

@@ -8,8 +8,7 @@ namespace lockmark::run {
 // Adds a shortfall if the clients did not hold the locks that they were granted.
 void check_locks_were_held(result& r);
 
-// Makes the run INVALID if it fell short of its job, and makes the verdict agree with the
-// bottleneck. REQUIRES: the validity and the bottleneck have been judged.
+// Makes the run INVALID if it fell short of its job. REQUIRES: it has its validity and its account.
 void apply_shortfalls(result& r);
 
 }  // namespace lockmark::run

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "harness/config/operations.hpp"
+#include "harness/external_session.hpp"
 #include "harness/result/phrases.hpp"
 
 namespace lockmark::run {
@@ -28,7 +29,11 @@ std::optional<double> lone_ns(const result& r, series s,
                               std::optional<duration> probe_finding::* probed) {
   if (r.job.clients_in_all() == 1 && !r.totals[s].empty()) return median_ns(r, s);
   const std::optional<duration> time = r.probe ? (*r.probe).*probed : std::nullopt;
-  return time ? std::optional(static_cast<double>(time->count())) : std::nullopt;
+  if (!time) return std::nullopt;
+  // The probe may have timed a client that was still cold. Load does not make a call faster.
+  const std::int64_t loaded_ns =
+      r.totals[s].empty() ? INT64_MAX : r.totals[s].value_at_quantile(0.25);
+  return static_cast<double>(std::min(time->count(), loaded_ns));
 }
 
 // A key also stays free after a crash or a release that had no effect.
@@ -86,6 +91,14 @@ std::string key_name(const result& r, std::uint32_t key) {
   return fmt::format("k{}", key);
 }
 
+double busiest_key_share(const result& r, double turn_ns) {
+  if (r.holders == 0 || r.window_ns <= 0 || r.found.waits.contended <= 0) return 0;
+  double attempts = static_cast<double>(r.attempts()) / static_cast<double>(r.job.key_count());
+  for (const waits::key_wait& key : r.found.waits.keys)
+    attempts = std::max(attempts, static_cast<double>(key.attempts));
+  return attempts * turn_ns / r.holders / static_cast<double>(r.window_ns);
+}
+
 wait_analysis::wait_analysis(const result& r)
     : r_(r), profile_(r.found.waits), sums_(profile_.all()) {
   constexpr double enough_attempts = 5;
@@ -102,7 +115,7 @@ wait_analysis::wait_analysis(const result& r)
       uncontended >= enough_attempts || (uncontended > 0 && profile_.contended == 0)
           ? (sums_[part::free] - profile_.handoff_ns) / uncontended
           : median_ns(r, series::release);
-  if (r.lock_has.has(feature::optimistic)) return;
+  if (r.lock_has.has(feature::optimistic) && profile_.contended > 0) return;
   lone_acquire_ns_ = lone_ns(r, series::service, &probe_finding::lone_acquire);
   lone_release_ns_ = lone_ns(r, series::release, &probe_finding::lone_release);
 }
@@ -110,6 +123,38 @@ wait_analysis::wait_analysis(const result& r)
 double wait_analysis::idle_handoff_ns() const {
   const double acquire_ns = std::max(loaded_acquire_ns_, lone_acquire_ns_.value_or(0));
   return std::max(0.0, profile_.handoff_ns - (profile_.contended * acquire_ns));
+}
+
+waited_times wait_analysis::times() const {
+  waited_times t{
+      scale_ * (sums_[part::held] + profile_.blocked_in_pool_ns), scale_ * sums_[part::releasing],
+      scale_ * idle_handoff_ns(),
+      std::max(0.0, sum_ns(r_, series::pool_wait) - (scale_ * profile_.blocked_in_pool_ns))};
+  t.in_calls = std::max(0.0, busy_ns_ - sum_ns(r_, series::hold) - t.total());
+  return t;
+}
+
+waits::split wait_analysis::slower_than(double ns) const {
+  waits::split slow;
+  for (const waits::split& alike : profile_.by_length) {
+    if (alike.total_ns() >= ns * alike.attempts) slow.add(alike, scale_);
+  }
+  return slow;
+}
+
+// Most calls are fast, but some take far longer, although nobody has their key.
+std::optional<cause> wait_analysis::stalled_calls() const {
+  const double usual_ns = median_ns(r_, series::service);
+  const double threshold_ns = std::max(2 * slow_tail_ns, slow_tail_factor * usual_ns);
+  const double stalled_ns = slower_than(threshold_ns)[part::free] - (scale_ * profile_.handoff_ns);
+  const auto longest_ns = static_cast<double>(r_.totals[series::service].max_ns());
+  if (stalled_ns <= 0 || longest_ns < threshold_ns || !r_.faults.empty()) return std::nullopt;
+  const auto host_ns = static_cast<double>(r_.hiccup.max_ns());
+  if (2 * host_ns > longest_ns) return std::nullopt;
+  return cause{cause_kind::unknown,
+               {"bottleneck_stalled_calls", {rough_time(usual_ns), rough_time(longest_ns)}},
+               resource::stalls,
+               stalled_ns};
 }
 
 double wait_analysis::key_share() const {
@@ -126,8 +171,12 @@ double wait_analysis::call_share() const {
   return 1 - (sum_ns(r_, series::hold) / busy_ns_);
 }
 
-std::optional<bottleneck> wait_analysis::hidden_pool() const {
+std::optional<cause> wait_analysis::hidden_pool() const {
   constexpr double notable_share = 0.3;
+  // lockmark measures the pools of its own locks.
+  const bool is_external =
+      r_.client || !r_.totals[series::pipe].empty() || declared_in(r_.server_is).runs_cycles;
+  if (!is_external) return std::nullopt;
   const auto coupled = profile_.coupling.found();
   if (!coupled || coupled->wait_ns < notable_share * wait_ns_) return std::nullopt;
   // A client that a release lets in still needs the time of an acquire. A grant that follows much
@@ -136,10 +185,13 @@ std::optional<bottleneck> wait_analysis::hidden_pool() const {
   if (acquire_ns >= slow_call_ns && 4 * static_cast<double>(coupled->lag_ns) < acquire_ns) {
     return std::nullopt;
   }
-  return bottleneck{.kind = "hidden_pool", .advice = {"bottleneck_hidden_pool", {}}};
+  return cause{cause_kind::hidden_pool,
+               {"bottleneck_hidden_pool", {}},
+               resource::server,
+               scale_ * coupled->wait_ns};
 }
 
-std::optional<bottleneck> wait_analysis::late_wake_up() const {
+std::optional<cause> wait_analysis::late_wake_up() const {
   constexpr double shortest_gap_ns = 2e6;
   if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic)) return std::nullopt;
   const double gap_ns = profile_.handoff_ns / profile_.handoffs;
@@ -149,20 +201,17 @@ std::optional<bottleneck> wait_analysis::late_wake_up() const {
   const double call_ns = std::max(lone_acquire_ns_ ? std::max(*lone_acquire_ns_, fastest_ns) : 0,
                                   median_ns(r_, series::release));
   const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
-  const bool matters = 3 * (profile_.handoff_ns - (profile_.contended * call_ns)) >= wait_ns_;
-  if (!is_late || !matters || !releases_free_their_keys(r_)) return std::nullopt;
+  if (!is_late || !releases_free_their_keys(r_)) return std::nullopt;
   const double first_tries = static_cast<double>(r_.attempts()) + (scale_ * profile_.further_keys);
   const char* const id = retries_explain(r_, first_tries, scale_ * wait_ns_, gap_ns)
                              ? "bottleneck_late_retry"
                              : "bottleneck_late_wake";
-  return bottleneck{.kind = "late_wake", .advice = {id, {rough_time(gap_ns)}}};
+  return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys};
 }
 
-// The time of a lone call explains a wait only if calls under load take about as long, and if
-// clients do not wait longer for each other's holds.
-std::optional<bottleneck> wait_analysis::slow_call() const {
+// The time of a lone call explains a wait only if calls under load take about as long.
+std::optional<cause> wait_analysis::slow_call() const {
   if (!lone_acquire_ns_ || !lone_release_ns_ || sums_.attempts <= 0) return std::nullopt;
-  if (3 * sums_[part::held] > wait_ns_) return std::nullopt;
   const auto explains = [](double lone, double loaded) {
     return lone >= slow_call_ns && loaded <= 3 * lone && lone <= 3 * loaded;
   };
@@ -175,34 +224,41 @@ std::optional<bottleneck> wait_analysis::slow_call() const {
   const double acquire_ns =
       std::max(free_ns, std::min(*lone_acquire_ns_, median_ns(r_, series::service)));
   if (explains(*lone_acquire_ns_, acquire_ns) && 3 * *lone_acquire_ns_ >= *lone_release_ns_) {
-    return bottleneck{"slow_acquire", {"bottleneck_slow_acquire", {acquire, release}}};
+    return cause{cause_kind::slow_acquire,
+                 {"bottleneck_slow_acquire", {acquire, release}},
+                 resource::clients};
   }
   if (explains(*lone_release_ns_, release_ns) && release_ns >= median_ns(r_, series::hold) &&
       release_ns >= free_ns) {
-    return bottleneck{"slow_release", {"bottleneck_slow_release", {release, acquire}}};
+    return cause{cause_kind::slow_release,
+                 {"bottleneck_slow_release", {release, acquire}},
+                 resource::clients};
   }
   return std::nullopt;
 }
 
-bottleneck wait_analysis::hot_key() const {
+cause wait_analysis::hot_key() const {
   const double blocked_ns =
       sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
   const auto hottest = std::ranges::max_element(profile_.keys, {}, &waits::key_wait::blocked_ns);
   const std::string share = whole_percent(key_share());
   // Shorter holds cannot help if there are hardly any.
-  if (10 * blocked_ns < wait_ns_) return {"unknown", {"bottleneck_unheld_keys", {share}}};
+  if (10 * blocked_ns < wait_ns_) return {cause_kind::unknown, {"bottleneck_unheld_keys", {share}}};
   const bool many_time_out = 100 * r_.totals.counts[counter::refused_deadline] >= r_.attempts();
   if (many_time_out && !has_harmful_faults(r_.job) && 3 * sums_[part::free] > 2 * wait_ns_ &&
       r_.progress.suspects > 0) {
-    return {"unknown", {"bottleneck_timed_out_on_free_keys", {}}};
+    return {cause_kind::unknown, {"bottleneck_timed_out_on_free_keys", {}}};
   }
-  if (auto blamed = long_operation(r_)) return {.kind = "hot_key", .advice = std::move(*blamed)};
+  if (auto blamed = long_operation(r_))
+    return {cause_kind::hot_key, std::move(*blamed), resource::keys};
   // Attempts with several keys queue for the first one, however popular it is.
   if (profile_.further_keys > 0 || hottest == profile_.keys.end() ||
       2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
-    return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};
+    return {cause_kind::hot_key, {"bottleneck_hot_keys", {share}}, resource::keys};
   }
-  return {.kind = "hot_key", .advice = {"bottleneck_hot_key", {share, key_name(r_, hottest->key)}}};
+  return {cause_kind::hot_key,
+          {"bottleneck_hot_key", {share, key_name(r_, hottest->key)}},
+          resource::keys};
 }
 
 }  // namespace lockmark::run

@@ -12,13 +12,33 @@ namespace lockmark::run {
 // "k7", or the name that the key has in the run's trace.
 std::string key_name(const result& r, std::uint32_t key);
 
+// The share of the time for which the most awaited key is needed, if each attempt has it for
+// `turn_ns`.
+double busiest_key_share(const result& r, double turn_ns);
+
+// Where the clients' time in attempts went, apart from their own holds.
+struct waited_times {
+  double behind_holders = 0;
+  double behind_releases = 0;
+  double in_handoffs = 0;  // of keys for which they were waiting
+  double in_pool = 0;
+  double in_calls = 0;
+
+  double total() const {
+    return behind_holders + behind_releases + in_handoffs + in_pool + in_calls;
+  }
+};
+
 class wait_analysis {
  public:
   explicit wait_analysis(const result& r);
 
   // The time that clients spent in attempts, from their first request to the end of the release.
   double busy_ns() const { return busy_ns_; }
-  // Shares of that time.
+  waited_times times() const;
+  // The times of the attempts that took at least this long.
+  waits::split slower_than(double ns) const;
+  // Shares of the busy time.
   double key_share() const;
   double pool_share() const;
   double call_share() const;
@@ -30,11 +50,12 @@ class wait_analysis {
   double loaded_acquire_ns() const { return loaded_acquire_ns_; }
 
   // Each returns nothing unless the evidence shows this cause.
-  std::optional<bottleneck> hidden_pool() const;
-  std::optional<bottleneck> late_wake_up() const;
-  std::optional<bottleneck> slow_call() const;
+  std::optional<cause> hidden_pool() const;
+  std::optional<cause> late_wake_up() const;
+  std::optional<cause> slow_call() const;
+  std::optional<cause> stalled_calls() const;
   // REQUIRES: key_share() > 0.
-  bottleneck hot_key() const;
+  cause hot_key() const;
 
  private:
   // The `free` time of attempts that met a holder, less the time that any acquire takes.

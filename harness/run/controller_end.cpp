@@ -122,6 +122,8 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   if (!after.empty()) r.server_replied = true;
   resources_.see(after);
   r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
+  for (const auto& [name, sum] : watch_->sampled_waits()) r.server[name] = sum;
+  r.server_did = take_report(r.server);
   if (!setup_.lock.has.has(feature::optimistic)) co_return;
   const auto totals =
       co_await calls_.wait_for(setup_.behind.commits(loop_, deadline), deadline, "commits");

@@ -14,6 +14,8 @@ using namespace std::chrono_literals;
 constexpr duration live_every = 1s;
 constexpr duration server_every = 5s;
 constexpr duration server_within = 2s;
+constexpr duration sampled_call = 2ms;
+constexpr duration look_for_slow_calls_every = 250ms;
 
 }  // namespace
 
@@ -44,12 +46,48 @@ task<void> watch::end() {
   co_await background_.join();
 }
 
+// Samples cost the server some time, so they are taken only if there is a wait to explain.
+bool watch::has_slow_calls() const {
+  const auto is_slow = [this](series s) {
+    const stats::histogram& times = collector_.totals()[s];
+    return !times.empty() &&
+           times.mean_ns() > static_cast<double>((sampled_call + setup_.job.rtt).count());
+  };
+  return setup_.job.faults.empty() && (is_slow(series::service) || is_slow(series::release));
+}
+
+task<bool> watch::pause_sampling(duration length, time_point until) {
+  co_await over_.wait_until(std::min(until, loop_.now() + length));
+  co_return counting_&& loop_.now() < until;
+}
+
+task<void> watch::wait_for_reading(time_point until) {
+  while (counting_ && loop_.now() < until && !has_slow_calls()) {
+    co_await over_.wait_until(std::min(until, loop_.now() + look_for_slow_calls_every));
+  }
+  if (!counting_ || loop_.now() >= until) co_return;
+  const driver::sample_pause pause = [this, until](duration d) { return pause_sampling(d, until); };
+  // The first samples also stand for the slow calls that led to them.
+  const time_point since = std::max(sampled_until_.value_or(went_), loop_.now() - server_every);
+  try {
+    const server_counters per_s = co_await setup_.behind.sample_waits(loop_, pause);
+    for (const auto& [name, us] : per_s) {
+      sampled_[name] +=
+          static_cast<std::uint64_t>(static_cast<double>(us) * to_seconds(loop_.now() - since));
+    }
+    sampled_until_ = loop_.now();
+  } catch (const std::runtime_error&) {
+    sampled_until_ = until;  // only the evidence is lost
+  }
+  if (counting_) co_await over_.wait_until(until);
+}
+
 // The first reading is in the warm-up, where it cannot disturb a short measurement.
 task<void> watch::count_on_server(resource_meter& resources) {
   const duration warmup = setup_.job.warmup;
   duration pause = warmup > duration{} ? std::min<duration>(warmup / 2, 1s) : 1s;
   while (counting_) {
-    co_await over_.wait_until(loop_.now() + std::exchange(pause, server_every));
+    co_await wait_for_reading(loop_.now() + std::exchange(pause, server_every));
     if (!counting_) break;
     server_counters after;
     try {
@@ -148,9 +186,11 @@ server_counters grown(const server_counters& before, const server_counters& afte
   for (const auto& [name, value] : after) {
     if (name.starts_with(level_prefix)) continue;
     const auto was = before.find(name);
-    if (was != before.end()) {
+    if (name.starts_with(last_value_prefix)) {
+      all[name] = value;
+    } else if (was != before.end()) {
       if (value >= was->second) all[name] = value - was->second;
-    } else if (!before.empty() && name.starts_with("cmd.")) {
+    } else if (!before.empty() && (name.starts_with("cmd.") || is_work_of_other_clients(name))) {
       all[name] = value;  // Redis lists a command from its first call on
     }
   }

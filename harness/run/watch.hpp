@@ -39,9 +39,14 @@ class watch {
   // Stops reading the server's counters. Called last, and may be called again.
   task<void> end();
   std::uint64_t readings() const { return readings_; }
+  // The reports of driver::sample_waits(), as totals.
+  const server_counters& sampled_waits() const { return sampled_; }
 
  private:
   task<void> count_on_server(resource_meter& resources);
+  task<void> wait_for_reading(time_point until);
+  task<bool> pause_sampling(duration length, time_point until);
+  bool has_slow_calls() const;
   void note_requests();
   void show_progress(phase now, double elapsed_s, double fraction);
   void show_live(phase now);
@@ -69,6 +74,8 @@ class watch {
   } silence_;
   server_counters server_before_;
   server_counters server_;
+  server_counters sampled_;
+  std::optional<time_point> sampled_until_;
 };
 
 // The growth since `before`. A command missing there was not called before; any other counter that

@@ -99,19 +99,19 @@ std::string explain_handoff(const request_log& log, double usual_ns) {
 }
 
 std::string explain_log(const request_log& log, const run::result& r) {
-  const std::string_view kind = r.bottleneck ? r.bottleneck->kind : "";
+  const run::cause_kind kind = r.bottleneck ? r.bottleneck->kind : run::cause_kind::none;
   if (log.is_opaque)
     return "the traffic cannot be read, because it is encrypted or its protocol is unknown";
   if (log.lone.empty() && log.failure.empty()) {
     return "the traffic cannot be read, because the client did not use the address of lockmark's "
            "proxy";
   }
-  if (log.lone.empty() || (kind == "late_wake" && log.handoff_took == duration{})) {
+  if (log.lone.empty() || (kind == run::cause_kind::late_wake && log.handoff_took == duration{})) {
     return "the requests could not be recorded" + (log.failure.empty() ? "" : ": " + log.failure);
   }
-  if (kind == "late_wake")
+  if (kind == run::cause_kind::late_wake)
     return explain_handoff(log, r.found.waits.handoff_ns / std::max(1.0, r.found.waits.handoffs));
-  if (kind == "slow_release") return explain_call(log, "release", log.release_took);
+  if (kind == run::cause_kind::slow_release) return explain_call(log, "release", log.release_took);
   return explain_call(log, "acquire", log.acquire_took);
 }
 
@@ -155,7 +155,7 @@ std::optional<request_log> log_of(const catalogue& known, resolved_target& where
 }  // namespace
 
 bool should_record_requests(const run::result& r) {
-  return r.bottleneck && r.bottleneck->is_in_requests() && r.how == run::ending::complete &&
+  return r.bottleneck && r.bottleneck->is_in_requests && r.how == run::ending::complete &&
          r.job.faults.empty() && interrupts() == 0;
 }
 

@@ -12,6 +12,7 @@
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/server_causes.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/step_meter.hpp"
 
@@ -28,20 +29,22 @@ capacity::stretches stretches_of(const run::result& r, std::int64_t late_after_n
   return all;
 }
 
-// Other programs do not matter as long as the run's own threads seldom need a core. For agents,
-// only the time that their tasks waited for one is known.
-bool lacked_cores(const run::result& r) {
-  constexpr double busy_share = 0.75;
-  constexpr double waiting_share = 0.3;
-  const run::self_measurement& self = r.self;
-  if (r.bottleneck && r.bottleneck->advice.id == "bottleneck_generator") return true;
-  if (!r.hosts.empty() || !self.run_queue_cores)
-    return self.cpu_waiting.value_or(0) > waiting_share;
-  const double busy_cores = busy_share * self.sharing.cores;
-  // A process that is short of CPU time is nearly always running or waiting for a core.
-  const double runnable = self.sharing.run_cores + *self.run_queue_cores;
-  return self.sharing.run_cores >= busy_cores ||
-         runnable >= std::max(busy_cores, busy_share * static_cast<double>(r.job.instances));
+void observe_limit(const run::result& r, capacity::observation& o) {
+  using run::resource;
+  const resource limit = r.account.limit();
+  o.limit = limit == resource::host     ? resource::load_generator
+            : limit == resource::stalls ? resource::server
+                                        : limit;
+  if (!r.account.named.empty()) o.advice = text_of(r.account.named.front().advice);
+  o.server_was_saturated = limit == resource::server && run::saturated_server(r);
+  o.lacked_cores = limit == resource::load_generator ||
+                   run::lacks_idle_cores(r.self, !r.hosts.empty(), r.job.instances);
+  if (has_finding(r.verdict.reasons, finding_type::starved))
+    o.starved_gain = r.verdict.range.tps_gain;
+  const run::server_report& did = r.server_did;
+  if (!did.free_bytes || did.bytes == 0 || !run::items_per_grant(r)) return;
+  o.storage = {static_cast<double>(did.bytes) / static_cast<double>(r.grants_in_all),
+               static_cast<double>(*did.free_bytes), did.is_trimmed, r.grants_in_all, o.run};
 }
 
 std::string percentile_text(const stats::quantile_estimate& q) {
@@ -83,12 +86,7 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   }
   // Errors under overload count against the objective; they are not the load generator's fault.
   o.valid = r.verdict.valid || r.verdict.invalid_only_for_errors;
-  if (r.bottleneck) {
-    o.bottleneck = r.bottleneck->resource();
-    o.advice = text_of(r.bottleneck->advice);
-    o.server_was_saturated = r.bottleneck->advice.id.starts_with("bottleneck_server_");
-  }
-  o.lacked_cores = lacked_cores(r);
+  observe_limit(r, o);
   o.reasons = texts_of(r.verdict.reasons);
   return o;
 }

@@ -191,7 +191,7 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
           fmt::format("Waiting for busy keys limits it to {}.", at));
       break;
     case limit_cause::clients:
-      say(full.clients_are_fixed || full.bottleneck == "pool",
+      say(full.clients_are_fixed || full.limit == run::resource::pool,
           fmt::format("With {} and these connections, the limit is {}.",
                       counted(full.clients, "client"), at));
       break;
@@ -236,7 +236,7 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
   const bool most_clients_queued =
       full.per_s.value * cycle_s(f) < 0.4 * static_cast<double>(full.clients);
   const bool was_saturated =
-      (full.server_was_saturated && full.bottleneck == "server") ||
+      (full.server_was_saturated && full.limit == run::resource::server) ||
       (full.has_shown(process_test::result::server_limits) && most_clients_queued);
   if (!was_saturated || d.wanted_per_s < far_too_low * full.per_s.value) {
     return std::nullopt;

@@ -71,7 +71,7 @@ TEST(capacity_answer, is_no_if_several_steps_below_the_wanted_rate_refuse_too_ma
 
 TEST(capacity_answer, derives_no_number_of_clients_from_the_mean_rate_of_a_trace) {
   findings f = many_keys_with_limit(1000, 500);
-  f.search.saturated.bottleneck = "pool";
+  f.search.saturated.limit = run::resource::pool;
   EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO clients"), HasSubstr("Use at least ")));
   f.trace.emplace();
   EXPECT_THAT(answer_line(f), HasSubstr("Use more clients"));
@@ -104,7 +104,7 @@ TEST(capacity_answer, does_not_blame_the_server_for_another_limit) {
     EXPECT_TRUE(planned(f, "servers like this one")["servers"].is_null()) << start;
   };
   findings f = usual;
-  f.search.saturated.bottleneck = "load_generator";
+  f.search.saturated.limit = run::resource::load_generator;
   expect(f, "UNKNOWN load_generator");
   f = usual;
   f.what.is_external = true;
@@ -131,7 +131,7 @@ TEST(capacity_answer, is_no_on_a_noisy_host_if_the_server_was_saturated_far_belo
   findings f = many_keys_with_limit(20'000, 1000);
   change_conclusion(f, {.ending = search_ending::unsteady, .blames_host = true});
   EXPECT_THAT(answer_line(f), StartsWith("UNKNOWN"));
-  f.search.saturated.bottleneck = "server";
+  f.search.saturated.limit = run::resource::server;
   f.search.saturated.server_was_saturated = true;
   EXPECT_THAT(answer_line(f), StartsWith("NO server"));
   f.search.always_failing_share = 0.9;
@@ -218,7 +218,7 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
 TEST(shards, are_not_the_cure_for_requests_that_fail_without_contention) {
   findings f = question(60, "one", "5ms", "p90<200ms");
   f.search = search_with_limit(f, 24);
-  f.search.saturated.bottleneck = "hot_key";
+  f.search.saturated.limit = run::resource::keys;
   f.search.always_failing_share = 0.03;
   EXPECT_EQ(answer_to(f).value_or(answer{}).cause, "failures");
   EXPECT_EQ(size_deployment(f, 60).shards, 1U);

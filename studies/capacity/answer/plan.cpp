@@ -220,6 +220,27 @@ std::optional<plan_line> commands_line(const findings& f, const deployment& d) {
   return line;
 }
 
+plan_line storage_line(const storage_growth& s, double wanted_per_s) {
+  const double left_s = s.free_bytes / (s.bytes_per_grant * wanted_per_s);
+  const double hours = left_s / 3600;
+  const std::string time = hours < 2    ? fmt::format("{:.0f} min", std::ceil(left_s / 60))
+                           : hours < 72 ? fmt::format("{:.0f} hours", hours)
+                                        : fmt::format("{:.0f} days", hours / 24);
+  return {"storage quota",
+          s.is_trimmed ? fmt::format("holds about {} of data", time)
+                       : fmt::format("full in about {}", time),
+          "",
+          fmt::format("Each grant leaves about {:.0f} bytes, and {:.0f} MiB are free. {}",
+                      s.bytes_per_grant, s.free_bytes / (1 << 20),
+                      s.is_trimmed ? "The server must keep removing old data sooner than that."
+                                   : "The server has not removed any old data so far. Check that "
+                                     "it compacts or evicts it in time."),
+          {s.run},
+          {{"bytes_per_grant", s.bytes_per_grant},
+           {"free_bytes", s.free_bytes},
+           {"full_after_s", left_s}}};
+}
+
 }  // namespace
 
 std::vector<plan_line> make_plan(const findings& f, const observation& holding,
@@ -238,6 +259,7 @@ std::vector<plan_line> make_plan(const findings& f, const observation& holding,
                               servers_line(f, d)};
   if (auto headroom = headroom_line(f, d)) plan.push_back(std::move(*headroom));
   for (plan_line& line : plan_timeouts(f, d, holding, renewing)) plan.push_back(std::move(line));
+  if (f.storage) plan.push_back(storage_line(*f.storage, *wanted));
   if (f.search.confirming.empty()) return plan;
   plan.push_back(connections_line(f, d));
   if (auto commands = commands_line(f, d)) plan.push_back(std::move(*commands));

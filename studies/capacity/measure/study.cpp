@@ -168,6 +168,8 @@ observation study::run(config::job job, const std::string& title, run::pacer* pa
   job.seed = job_.seed + made_++;
   const double before_s = left_s();
   observation seen = run_(job, title, pacer);
+  if (seen.storage && (!found_.storage || seen.storage->grants > found_.storage->grants))
+    found_.storage = seen.storage;
   if (pacer == nullptr) {
     run_overhead_s_ =
         std::max(0.0, before_s - left_s() - to_seconds(job.warmup + job.stop_duration));

@@ -84,7 +84,7 @@ void measure_patience(findings& f, const observation& crowded, const observation
 }
 
 bool more_clients_may_help(const observation& o) {
-  return o.bottleneck == "clients" || o.bottleneck == "server";
+  return o.limit == run::resource::clients || o.limit == run::resource::server;
 }
 
 }  // namespace
@@ -120,7 +120,7 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
 std::optional<process_test> study::try_more_processes(const config::job& like, observation& full) {
   using enum process_test::result;
   constexpr double clear_gain = 1.3;
-  if (!found_.what.is_external || full.server_was_saturated || full.bottleneck == "hot_key")
+  if (!found_.what.is_external || full.server_was_saturated || full.limit == run::resource::keys)
     return std::nullopt;
   process_test test{.shows = lacked_cores, .processes = like.instances};
   // This run decides between NO and UNKNOWN if the wanted rate is out of reach.
@@ -199,8 +199,9 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
   }
   to.more_processes = try_more_processes(job, *best);
   to.per_s = granted_figure(*best);
-  to.bottleneck = best->bottleneck;
+  to.limit = best->limit;
   to.advice = best->advice;
+  to.starved_gain = best->starved_gain;
   to.server_was_saturated = best->server_was_saturated;
   to.clients = job.clients_in_all();
   if (to.refused_clients > 0) {
@@ -251,7 +252,7 @@ bool study::measure_basics() {
   basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);
   b.server_per_s = granted_figure(apart_);
-  b.server_run_is_valid = apart_.valid && apart_.bottleneck != "load_generator";
+  b.server_run_is_valid = apart_.valid && apart_.limit != run::resource::load_generator;
   b.own_commands = apart_.commands_per_grant;
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   if (keys && b.service.value > 0 && !found_.what.optimistic && found_.what.holders == 1) {

@@ -21,13 +21,14 @@ limit_cause cause_beside_keys(const findings& f, const search_findings& search,
     if (full.refused_clients == 0) return limit_cause::clients;
     return full.refused_by_this_machine ? limit_cause::load_generator : limit_cause::connections;
   }
-  if (full.bottleneck == "pool") return limit_cause::clients;
+  if (full.limit == run::resource::pool) return limit_cause::clients;
   if (f.what.in_memory || search.blames_host()) return limit_cause::load_generator;
   if (has_cause_of_full_load(search, limit_per_s)) {
     if (full.has_shown(process_test::result::server_limits)) return limit_cause::server;
     if (full.has_shown(process_test::result::client_limits)) return limit_cause::external_client;
   }
-  if (full.bottleneck == "load_generator" && is_near_full_load) return limit_cause::load_generator;
+  if (full.limit == run::resource::load_generator && is_near_full_load)
+    return limit_cause::load_generator;
   return f.what.is_external && !full.server_was_saturated ? limit_cause::external_client
                                                           : limit_cause::server;
 }
@@ -56,7 +57,7 @@ bool keys_seem_to_limit(const findings& f, const rate_interval& limit) {
   const full_load& full = f.search.saturated;
   const bool has_idle_server = f.base && 10 * limit.high < f.base->server_per_s.value;
   return 2 * limit.high >= key_limit_per_s(f.demand, overhead_of(f)) ||
-         (full.bottleneck == "hot_key" &&
+         (full.limit == run::resource::keys &&
           (has_idle_server || limit.high >= 0.4 * full.per_s.value));
 }
 
@@ -210,7 +211,7 @@ limit_cause cause_of(const findings& f, const search_findings& search) {
   if (!limit || search.always_failing_share > 0) return limit_cause::unknown;
   const limit_cause other = cause_beside_keys(f, search, limit->estimate);
   if (&search != &f.search || !keys_may_limit(f)) return other;
-  if (other == limit_cause::clients && search.saturated.bottleneck != "hot_key") return other;
+  if (other == limit_cause::clients && search.saturated.limit != run::resource::keys) return other;
   // The keys are the limit if spreading them gained something.
   constexpr double clear_gain = 1.25;
   const bool seem_to = keys_seem_to_limit(f, *limit);

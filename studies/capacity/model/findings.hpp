@@ -132,7 +132,7 @@ struct process_test {
 // The closed loop with all clients that precedes a search.
 struct full_load {
   figure per_s;
-  std::string bottleneck;  // its kind, as in run.json
+  std::optional<run::resource> limit;
   std::string advice;
   bool server_was_saturated = false;  // by the server's own counters
   std::uint64_t clients = 0;
@@ -140,6 +140,7 @@ struct full_load {
   std::uint64_t refused_clients = 0;  // the smallest number that the target refused; 0: none
   std::string refusal;
   bool refused_by_this_machine = false;
+  double starved_gain = 1;  // as in an observation
   std::optional<process_test> more_processes;
 
   bool has_shown(process_test::result r) const {
@@ -194,6 +195,7 @@ struct findings {
   // A key stays blocked for at least this long between two holds, however many clients wait.
   double least_handoff_s = 0;
   std::optional<basics> base;
+  std::optional<storage_growth> storage;  // in the run with the most grants
   search_findings search;  // of the job as it is
   // The same job with keys that do not contend. Only if the keys limit the first search to less
   // than the wanted rate.

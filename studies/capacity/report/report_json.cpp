@@ -206,8 +206,8 @@ void add_search(const findings& r, const search_findings& search, json& j) {
   j["process_test"] = process_test_json(search.saturated);
   j["nothing_failed"] = rate && !limit;
   j["limited_by_harness"] = search.blames_host();
-  j["generator_saturated"] =
-      cause == limit_cause::load_generator && search.saturated.bottleneck == "load_generator";
+  j["generator_saturated"] = cause == limit_cause::load_generator &&
+                             search.saturated.limit == run::resource::load_generator;
   j["probes"] = json::array();
   for (const probed& p : search.probes) j["probes"].push_back(probe_json(p, r.objectives));
 }

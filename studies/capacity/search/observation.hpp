@@ -7,11 +7,21 @@
 #include <string>
 #include <vector>
 
+#include "harness/result/cause.hpp"
 #include "harness/stats/confidence.hpp"
 #include "harness/stats/histogram.hpp"
 #include "studies/capacity/search/evidence.hpp"
 
 namespace lockmark::capacity {
+
+// Data that stays on a server with a quota.
+struct storage_growth {
+  double bytes_per_grant = 0;
+  double free_bytes = 0;
+  bool is_trimmed = false;  // the server is known to remove old data
+  std::uint64_t grants = 0;
+  std::string run;
+};
 
 struct observation {
   std::string run;  // name of its folder
@@ -35,9 +45,11 @@ struct observation {
   bool server_was_saturated = false;  // by the server's own counters
   bool lacked_cores = false;          // more processes would have found no idle core
   bool valid = false;                 // false: partly distorted by the harness
-  std::string bottleneck;             // its kind, as in run.json
+  std::optional<run::resource> limit;
   std::string advice;                 // what to change about the bottleneck
   std::vector<std::string> reasons;
+  double starved_gain = 1;  // by this factor, other programs may have lowered the throughput
+  std::optional<storage_growth> storage;
 };
 
 // A number, its interval (95 % unless stated otherwise), and the runs it rests on.

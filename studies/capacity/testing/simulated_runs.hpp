@@ -74,7 +74,7 @@ struct simulated_runs {
                         : own_keys ? 5000 / slowed_by_
                                    : saturated_per_s(job);
     if (!open && job.clients_in_all() > most_clients) throw usage_error("too many connections");
-    o.bottleneck = job.keys.keys > 1 ? "clients" : "hot_key";
+    o.limit = job.keys.keys > 1 ? run::resource::clients : run::resource::keys;
     arrive(o, rate, length_s, open, objectives);
     o.granted_per_s = rate;
     return o;

@@ -23,6 +23,8 @@ std::string gate_progress::add_pair(const std::string& name,
     cells.push_back({change});
     changes.push_back(fmt::format(" {} {}", gate::label_of(metrics[m].name), change));
   }
+  // The earlier pairs do not fit the columns once a metric has been dropped.
+  std::erase_if(pairs_.rows, [&cells](const auto& row) { return row.size() != cells.size(); });
   pairs_.rows.insert(pairs_.rows.begin(), std::move(cells));
   return fmt::format("{}:{}", name, fmt::join(changes, ","));
 }

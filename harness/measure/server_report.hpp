@@ -1,0 +1,30 @@
+// Reads back what drivers have reported through harness/server_work.hpp.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/server_work.hpp"
+
+namespace lockmark::run {
+
+struct server_report {
+  std::vector<server_work> work;  // only work that took some time
+  std::string item_unit;
+  std::uint64_t items = 0;
+  std::uint64_t bytes = 0;
+  std::optional<std::uint64_t> free_bytes;  // until the quota is full
+  bool is_trimmed = false;
+};
+
+// Removes the reports from one reading, or from the growth between two readings.
+server_report take_report(server_counters& from);
+
+// Such work is reported from its first occurrence on.
+bool is_work_of_other_clients(std::string_view counter);
+
+std::string_view name_of(work_kind kind);
+
+}  // namespace lockmark::run

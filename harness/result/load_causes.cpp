@@ -1,0 +1,201 @@
+#include "harness/result/load_causes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/lists.hpp"
+#include "harness/config/operations.hpp"
+#include "harness/result/phrases.hpp"
+#include "harness/result/server_causes.hpp"
+
+namespace lockmark::run {
+namespace {
+
+double total_ns(const result& r, series s) {
+  return static_cast<double>(r.totals[s].sum_ns());
+}
+
+cause too_few_clients(const result& r) {
+  return {cause_kind::clients,
+          {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}},
+          resource::clients};
+}
+
+bool calls_slow_each_other(const wait_analysis& waits) {
+  constexpr double tolerated_ratio = 1.5;
+  constexpr double tolerated_ns = 2e5;
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + tolerated_ns;
+}
+
+// A client that has waited since the warm-up has no attempt in the profile.
+std::size_t unserved_clients(const result& r) {
+  constexpr std::uint64_t fewest_grants_each = 10;
+  if (r.job.arrives_by_rate() || r.found.grants < fewest_grants_each * r.job.clients_in_all())
+    return 0;
+  return static_cast<std::size_t>(std::ranges::count(r.found.grants_by_client, 0U));
+}
+
+// More clients add throughput only if the present ones do not slow each other down.
+bool has_room_for_clients(const result& r, const wait_analysis& waits) {
+  constexpr double negligible_share = 0.1;
+  constexpr double idle_cpu_share = 0.5;
+  if (r.job.clients_in_all() == 1 || waits.call_share() < negligible_share) return true;
+  const double calls_in_progress =
+      waits.call_share() * waits.busy_ns() / static_cast<double>(r.window_ns);
+  if (calls_in_progress < 1) return true;
+  if (waits.lone_acquire_ns() && !calls_slow_each_other(waits)) return true;
+  // The CPU use of an external client is unknown.
+  return !r.client && server_cpu_share(r).value_or(1) < idle_cpu_share &&
+         r.busiest_worker < idle_cpu_share;
+}
+
+double share_not_granted(const result& r) {
+  const tally& n = r.totals.counts;
+  return static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
+         static_cast<double>(n.attempts());
+}
+
+// An overloaded lock drops attempts, which needs no other explanation.
+bool fails_without_overload(const result& r) {
+  constexpr double tolerated_share = 0.01;
+  return share_not_granted(r) >= tolerated_share && !r.verdict.saturated;
+}
+
+double thinking_share(const result& r, const wait_analysis& waits) {
+  return 1 - (waits.busy_ns() / static_cast<double>(r.window_ns) /
+              static_cast<double>(r.job.clients_in_all()));
+}
+
+// On shared connections, lockmark and the server take turns, so neither needs a whole core.
+std::optional<cause> shared_cpu(const result& r) {
+  const double server = server_cpu_share(r).value_or(0);
+  if (!r.client && server > 0 && server + r.busiest_worker >= saturated_cpu_share) {
+    return cause{
+        server > r.busiest_worker ? cause_kind::server : cause_kind::load_generator,
+        {"bottleneck_both_cpus", {whole_percent(r.busiest_worker), whole_percent(server)}}};
+  }
+  if (!fills_machine(r.self)) return std::nullopt;
+  return cause{
+      cause_kind::load_generator,
+      {"bottleneck_machine_cpu",
+       {fmt::format("{:.1f}", r.self.sharing.run_cores), fmt::to_string(r.self.sharing.cores)}}};
+}
+
+}  // namespace
+
+bool lacks_clients(const result& r) {
+  return r.verdict.saturated && r.self.least_clients > static_cast<double>(r.job.clients_in_all());
+}
+
+// The clients cannot deliver the rate. More of them may still find that the lock cannot take it.
+cause too_few_for_rate(const result& r, const wait_analysis& waits) {
+  const double lone_ns = waits.lone_acquire_ns().value_or(0);
+  if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count())) {
+    return too_few_clients(r);
+  }
+  return {cause_kind::clients,
+          {"bottleneck_clients_slow_down",
+           {rough_time(waits.loaded_acquire_ns()), rough_time(lone_ns)}},
+          resource::clients};
+}
+
+double key_utilization(const result& r) {
+  const stats::histogram& holds = r.totals[series::hold];
+  const bool excludes =
+      r.holders > 0 && r.job.read_share == 0 && !r.lock_has.has(feature::optimistic);
+  if (holds.empty() || !excludes || r.job.has_private_keys()) return 0;
+  const auto keys = static_cast<double>(r.job.key_count());
+  return std::min(1.0, r.tps() * config::mean_keys_per_attempt(r.job) * holds.mean_ns() / 1e9 /
+                           (keys * r.holders));
+}
+
+// An attempt that a later key turns away loses its earlier ones, so faster retries would not help.
+std::optional<cause> refused_further_keys(const result& r) {
+  const std::uint64_t refused = r.totals.counts[counter::refused_busy];
+  if (r.found.waits.further_keys <= 0 || r.found.waits.contended <= 0 ||
+      10 * refused < r.attempts())
+    return std::nullopt;
+  const double share = static_cast<double>(refused) / static_cast<double>(r.attempts());
+  return cause{cause_kind::hot_key, {"bottleneck_gave_up", {whole_percent(share)}}, resource::keys};
+}
+
+std::optional<cause> unindexed_rows(const result& r) {
+  if (found_in(r.job.options, "indexed") != "false" || r.client || r.job.key_count() == 1)
+    return std::nullopt;
+  if (total_ns(r, series::service) < 2 * (total_ns(r, series::hold) + total_ns(r, series::release)))
+    return std::nullopt;
+  return cause{cause_kind::hot_key, {"bottleneck_unindexed", {}}, resource::keys};
+}
+
+cause without_saturation(const result& r, const wait_analysis& waits) {
+  const bool has_kept_up = r.job.arrives_by_rate() && !r.verdict.saturated;
+  if (fails_without_overload(r)) {
+    return {has_kept_up ? cause_kind::none : cause_kind::unknown,
+            {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};
+  }
+  if (has_kept_up) {
+    const bool can_be_searched = !r.job.has_steps() && r.job.operations.empty() && r.job.burst == 0;
+    return {cause_kind::none,
+            {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}},
+            resource::clients};
+  }
+  if (const std::size_t unserved = unserved_clients(r); unserved > 0) {
+    return {cause_kind::unknown, {"bottleneck_unserved", {fmt::to_string(unserved)}}};
+  }
+  if (mostly_thinks(r, waits)) {
+    return {cause_kind::none,
+            {"bottleneck_thinking",
+             {fmt::format("{:.0f}", std::floor(100 * thinking_share(r, waits)))}},
+            resource::clients};
+  }
+  if (has_room_for_clients(r, waits)) return too_few_clients(r);
+  if (auto cpu = shared_cpu(r)) return *cpu;
+  if (!r.client && !server_cpu_share(r)) {
+    return {cause_kind::server, {"bottleneck_server", {whole_percent(waits.call_share())}}};
+  }
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  if (!lone_ns) return {cause_kind::unknown, {"bottleneck_unknown", {}}};
+  return {cause_kind::unknown,
+          {"bottleneck_slower_under_load",
+           {rough_time(waits.loaded_acquire_ns()), rough_time(*lone_ns)}}};
+}
+
+bool mostly_thinks(const result& r, const wait_analysis& waits) {
+  if (r.job.arrives_by_rate() || r.job.think.always_zero() || r.totals[series::hold].empty())
+    return false;
+  const double turn_ns = r.totals[series::hold].mean_ns() + waits.loaded_acquire_ns();
+  return thinking_share(r, waits) > 1 - idle_clients_share && !fails_without_overload(r) &&
+         busiest_key_share(r, turn_ns) < 0.5;
+}
+
+// This is arithmetic, so it holds on any machine.
+std::optional<cause> oversized_burst(const result& r) {
+  if (r.job.burst == 0 || r.totals.counts[counter::refused_deadline] == 0 ||
+      key_utilization(r) == 0)
+    return std::nullopt;
+  const bool is_constant =
+      r.job.hold.kind == config::distribution::shape::constant && r.job.operations.empty();
+  const double hold_ns = is_constant ? static_cast<double>(r.job.hold.first.count())
+                                     : r.totals[series::hold].mean_ns();
+  const std::uint64_t holds = r.job.burst / (r.job.key_count() * r.holders);
+  const double arrivals_ns =
+      r.job.rate ? 1e9 * static_cast<double>(r.job.burst) / r.job.rate->per_second() : 0;
+  const auto wait_ns = static_cast<double>(r.job.longest_wait().count());
+  if (static_cast<double>(holds) * hold_ns <= wait_ns + arrivals_ns) return std::nullopt;
+  return cause{
+      cause_kind::hot_key,
+      {"bottleneck_burst", {fmt::to_string(holds), rough_time(hold_ns), rough_time(wait_ns)}},
+      resource::keys};
+}
+
+cause starved_machine(const result& r) {
+  const message why = fails_without_overload(r) ? message{"bottleneck_starved_failing",
+                                                          {whole_percent(share_not_granted(r))}}
+                                                : message{"bottleneck_starved", {}};
+  return {cause_kind::load_generator, why, resource::host};
+}
+
+}  // namespace lockmark::run

@@ -1,0 +1,31 @@
+// Causes of waiting that follow from the job's own load: its clients, keys and burst.
+#pragma once
+
+#include <optional>
+
+#include "harness/result/wait_analysis.hpp"
+
+namespace lockmark::run {
+
+// Whether the clients could not deliver the rate even if the lock were as fast as without load.
+bool lacks_clients(const result& r);
+cause too_few_for_rate(const result& r, const wait_analysis& waits);
+
+// The share of the time in which all permits of all keys were in use. 0 if more clients bring more
+// keys, or if holders need not wait for each other.
+double key_utilization(const result& r);
+
+// Whether a closed loop's clients think for nearly all of their time, and leave their keys idle.
+bool mostly_thinks(const result& r, const wait_analysis& waits);
+
+// Each returns nothing unless the evidence shows this cause.
+std::optional<cause> refused_further_keys(const result& r);
+std::optional<cause> unindexed_rows(const result& r);
+std::optional<cause> oversized_burst(const result& r);
+
+cause starved_machine(const result& r);
+
+// Describes a run in which no cause dominates.
+cause without_saturation(const result& r, const wait_analysis& waits);
+
+}  // namespace lockmark::run

@@ -1,0 +1,184 @@
+#include "harness/result/server_causes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "harness/result/phrases.hpp"
+
+namespace lockmark::run {
+namespace {
+
+std::optional<double> busiest_server_share(const result& r, std::string_view counter) {
+  std::optional<double> share;
+  for (const auto& [name, busy_us] : r.server) {
+    if (!name.starts_with(counter) || r.server_counted_s <= 0) continue;
+    share = std::max(share.value_or(0),
+                     std::min(1.0, static_cast<double>(busy_us) / 1e6 / r.server_counted_s));
+  }
+  return share;
+}
+
+double server_commands(const result& r) {
+  const auto counted = r.server.find("commands");
+  return counted == r.server.end() ? 0 : static_cast<double>(counted->second);
+}
+
+// The work's time per second of load.
+double time_share_of(const server_work& work, const result& r) {
+  return static_cast<double>(work.total_us) / 1e6 / std::max(1e-3, r.server_counted_s);
+}
+
+// A library may send any command, but only another client sends one independently of the grants.
+bool is_from_another_client(const server_work& work, const result& r) {
+  return work.kind == work_kind::other_clients && (!r.client || 2 * work.events < r.grants_in_all);
+}
+
+std::optional<cause> sampled_wait(const server_work& work, const result& r,
+                                  const waited_times& times) {
+  const double waited_ns = time_share_of(work, r) * static_cast<double>(r.window_ns);
+  // Far more than the clients waited in all is the time of another program with the same login.
+  if (2 * waited_ns < usual_step_ns * static_cast<double>(r.attempts()) ||
+      waited_ns > 2 * times.total())
+    return std::nullopt;
+  const double share = std::min(1.0, waited_ns / std::max(1.0, times.in_calls));
+  const bool is_of_others = work.kind == work_kind::other_clients;
+  return cause{cause_kind::server,
+               {is_of_others ? "bottleneck_server_blocked" : "bottleneck_server_wait",
+                {work.name, whole_percent(share)}},
+               is_of_others ? resource::stalls : resource::clients,
+               share * times.in_calls};
+}
+
+std::optional<cause> write_step(const server_work& work, const result& r,
+                                const wait_analysis& waits) {
+  constexpr double least_fit = 0.7;  // the two means are over different periods
+  const double step_ns = 1e3 * static_cast<double>(work.each_us);
+  const stats::histogram& releases = r.totals[series::release];
+  // One step can serve a write of every client at once.
+  const bool are_enough = 2 * work.events * r.job.clients_in_all() >= r.grants_in_all;
+  if (step_ns < usual_step_ns || releases.empty() || !are_enough) return std::nullopt;
+  const double calls_ns = waits.times().in_calls;
+  const double busy = std::min(1.0, time_share_of(work, r));
+  // A write also waits for the step that is in progress.
+  const double with_queue_ns = step_ns * (r.job.clients_in_all() > 1 ? 1 + busy : 1);
+  double explained_ns = 0, slow_calls_ns = 0, slow_calls = 0;
+  for (const double call_ns : {waits.loaded_acquire_ns(), releases.mean_ns()}) {
+    const double at_server_ns = call_ns - static_cast<double>(r.job.rtt.count());
+    if (at_server_ns < least_fit * step_ns) continue;
+    explained_ns += std::min(at_server_ns, with_queue_ns);
+    slow_calls_ns += call_ns;
+    ++slow_calls;
+  }
+  if (slow_calls == 0) return std::nullopt;
+  const double call_ns = slow_calls_ns / slow_calls;
+  const bool is_saturated = work.kind == work_kind::log_sync && busy >= saturated_fsync_share;
+  const double share =
+      is_saturated ? 1 : explained_ns / (waits.loaded_acquire_ns() + releases.mean_ns());
+  return cause{cause_kind::server,
+               {"bottleneck_server_step",
+                {work.name, rough_time(std::min(step_ns, call_ns)), rough_time(call_ns)}},
+               is_saturated ? resource::server : resource::clients,
+               share * calls_ns};
+}
+
+}  // namespace
+
+std::optional<double> server_cpu_share(const result& r) {
+  return busiest_server_share(r, "cpu_us.");
+}
+
+std::optional<double> server_fsync_share(const result& r) {
+  return busiest_server_share(r, "fsync_us.");
+}
+
+std::optional<cause> saturated_server(const result& r) {
+  constexpr double most_commands_per_request = 25;  // a server also counts those inside a script
+  const double cpu = server_cpu_share(r).value_or(0), disk = server_fsync_share(r).value_or(0);
+  if (cpu < saturated_cpu_share && disk < saturated_fsync_share) return std::nullopt;
+  if (const auto own = static_cast<double>(r.sent.commands);
+      !r.client && own > 0 && server_commands(r) > most_commands_per_request * own) {
+    return cause{
+        cause_kind::server,
+        {"bottleneck_server_shared",
+         {whole_percent(std::max(cpu, disk)), fmt::format("{:.0f}", server_commands(r) / own)}}};
+  }
+  if (cpu >= saturated_cpu_share)
+    return cause{cause_kind::server, {"bottleneck_server_cpu", {whole_percent(cpu)}}};
+  return cause{cause_kind::server, {"bottleneck_server_disk", {whole_percent(disk)}}};
+}
+
+std::optional<server_stall> find_server_stall(const result& r, const wait_analysis& waits) {
+  const auto longest_ns = static_cast<double>(
+      std::max({r.totals[series::service].max_ns(), r.totals[series::release].max_ns(),
+                r.totals.failed_service.times.both().max_ns()}));
+  const auto window_ns = static_cast<double>(r.window_ns);
+  const auto attempts = static_cast<double>(r.attempts());
+  std::optional<server_stall> worst;
+  for (const server_work& work : r.server_did.work) {
+    const double each_ns = 1e3 * static_cast<double>(work.each_us);
+    if (work.effect != work_effect::stalls_server || each_ns > 2 * longest_ns) continue;
+    const double share = std::min(0.99, time_share_of(work, r));
+    const double waiting = std::min(static_cast<double>(r.job.clients_in_all()),
+                                    attempts / window_ns * each_ns / (1 - share));
+    const waits::split slow = waits.slower_than(each_ns / slow_tail_factor);
+    const double seen_ns = slow[waits::part::free] + slow[waits::part::releasing] +
+                           static_cast<double>(r.totals[series::release].sum_ns());
+    const double cost_ns = std::min(share * window_ns * waiting, seen_ns);
+    const bool is_notable = each_ns >= slow_tail_ns || cost_ns >= usual_stall_ns * attempts;
+    if (!is_notable || (worst && worst->why.ns >= cost_ns)) continue;
+    const message what{
+        is_from_another_client(work, r) ? "bottleneck_other_client" : "bottleneck_server_stall",
+        {work.name, rough_time(each_ns), fmt::format("{:.2g}", 100 * share)}};
+    worst = server_stall{{cause_kind::server, what, resource::stalls, cost_ns}, each_ns};
+  }
+  return worst;
+}
+
+std::vector<cause> find_server_steps(const result& r, const wait_analysis& waits) {
+  std::map<work_kind, cause> largest;
+  for (const server_work& work : r.server_did.work) {
+    if (work.effect == work_effect::stalls_server) continue;
+    const std::optional<cause> found = work.effect == work_effect::sampled_wait
+                                           ? sampled_wait(work, r, waits.times())
+                                           : write_step(work, r, waits);
+    if (found && found->ns > largest[work.kind].ns) largest[work.kind] = *found;
+  }
+  std::vector<cause> all;
+  all.reserve(largest.size());
+  for (const auto& entry : largest) all.push_back(entry.second);
+  return all;
+}
+
+// A lock may keep something for each key, which stops growing once every key has been used.
+std::optional<double> items_per_grant(const result& r) {
+  constexpr std::uint64_t fewest_items = 30;
+  if (r.server_did.items < fewest_items + r.job.clients_in_all() || r.grants_in_all == 0)
+    return std::nullopt;
+  const double each =
+      static_cast<double>(r.server_did.items) / static_cast<double>(r.grants_in_all);
+  return each >= many_items_per_grant ? std::optional(each) : std::nullopt;
+}
+
+std::vector<message> server_costs(const result& r) {
+  std::vector<message> costs;
+  const auto grants = static_cast<double>(std::max<std::uint64_t>(1, r.grants_in_all));
+  const double commands = r.client ? server_commands(r) : static_cast<double>(r.sent.commands);
+  if (r.grants_in_all > 0 && commands >= many_commands_per_grant * grants &&
+      !has_harmful_faults(r.job)) {
+    const bool polls = r.totals.counts[counter::tries] > 2 * r.attempts();
+    costs.push_back(
+        {polls ? "cost_polling" : "cost_commands",
+         {fmt::format("{:.0f}", commands / grants),
+          fmt::format("{:.0f}", commands / std::max(r.window_s(), r.server_counted_s))}});
+  }
+  if (const auto items = items_per_grant(r)) {
+    costs.push_back({"cost_items",
+                     {fmt::format("{:.1f}", *items), r.server_did.item_unit,
+                      fmt::to_string(r.server_did.items)}});
+  }
+  return costs;
+}
+
+}  // namespace lockmark::run

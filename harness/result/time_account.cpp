@@ -1,0 +1,263 @@
+#include "harness/result/time_account.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <utility>
+
+#include "harness/base/invariant.hpp"
+#include "harness/result/deadlocks.hpp"
+#include "harness/result/failure_causes.hpp"
+#include "harness/result/load_causes.hpp"
+#include "harness/result/phrases.hpp"
+#include "harness/result/server_causes.hpp"
+
+namespace lockmark::run {
+namespace {
+
+using time_parts = std::initializer_list<double*>;
+
+// Takes up to `ns` from the parts, in proportion to their sizes.
+double take_from(time_parts parts, double ns = HUGE_VAL) {
+  double all_ns = 0;
+  for (const double* part : parts) all_ns += *part;
+  if (all_ns <= 0) return 0;
+  const double taken_ns = std::clamp(ns, 0.0, all_ns);
+  for (double* part : parts) *part *= 1 - (taken_ns / all_ns);
+  return taken_ns;
+}
+
+// A defect matters more than the ordinary queuing beside it, so it is named first.
+bool is_defect(const cause& c) {
+  return c.kind >= cause_kind::deadlock || c.kind == cause_kind::late_wake;
+}
+
+class accountant {
+ public:
+  explicit accountant(const result& r) : r_(r), waits_(r), left_(waits_.times()) {}
+
+  time_account settle() && {
+    book_stalls();
+    book_failures();
+    book_handoffs();
+    book_calls();
+    book_queues();
+    std::vector<cause>& all = account_.causes;
+    account_.waited_ns += left_.total();
+    std::ranges::stable_sort(all, std::greater{}, &cause::ns);
+    std::vector<cause>& named = account_.named;
+    for (const cause& c : all) {
+      if (named.size() == 2 || c.ns < named_wait_share * account_.waited_ns) break;
+      if (named.empty() || is_defect(c) || 2 * c.ns >= named.front().ns) named.push_back(c);
+    }
+    std::ranges::stable_partition(named, is_defect);
+    if (named.empty()) named.push_back(without_saturation(r_, waits_));
+    return std::move(account_);
+  }
+
+ private:
+  double sum_of(series s) const { return static_cast<double>(r_.totals[s].sum_ns()); }
+  bool has(finding_type t) const { return has_finding(r_.verdict.reasons, t); }
+
+  void book(cause c, double ns) {
+    invariant(ns >= 0 && ns < HUGE_VAL, "a cause has a part of the measured time");
+    if (ns <= 0) return;
+    c.ns = ns;
+    account_.waited_ns += ns;
+    account_.causes.push_back(std::move(c));
+  }
+
+  // Behind a queue for keys, whatever slows the calls down leaves the keys as the limit.
+  void book_on_keys(cause c, double ns) {
+    if (queues_for_keys_ && (c.limit == resource::clients || c.limit == resource::server))
+      c.limit = resource::keys;
+    book(std::move(c), ns);
+  }
+
+  double take_any(double ns = HUGE_VAL) {
+    return take_from({&left_.behind_holders, &left_.behind_releases, &left_.in_handoffs,
+                      &left_.in_pool, &left_.in_calls},
+                     ns);
+  }
+
+  // The clients' own calls, and those of others that they waited behind.
+  double take_calls(double ns = HUGE_VAL) {
+    return take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls}, ns);
+  }
+
+  void book_stalls() {
+    const double stalled =
+        std::max(r_.self.frozen.share, noise::share_above(&r_.hiccup, noise::time_slice_ns));
+    if (const noise::range& range = r_.verdict.range;
+        stalled > 0 && !has(finding_type::starved) && !has(finding_type::generator_cpu)) {
+      const double late_ns = has_harmful_faults(r_.job) ? 0 : sum_of(series::timer_lag);
+      const double backlog_ns = late_ns * range.backlog_ns / std::max(1.0, range.stalls_ns);
+      const double ns = late_ns + take_any((stalled * left_.total()) + backlog_ns);
+      // Otherwise the stalls reached only the tail, and the rest of the time shows the lock.
+      if (range.changes_answer || r_.verdict.saturated) {
+        book({cause_kind::load_generator, {"bottleneck_host_stalls", {}}, resource::host}, ns);
+      }
+    }
+    if (const auto stall = find_server_stall(r_, waits_)) {
+      book(stall->why,
+           take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
+                     stall->why.ns));
+      is_gap_explained_ = 3 * stall->each_ns >= static_cast<double>(r_.found.longest_gap_ns);
+    }
+    for (const cause& step : steps_) {
+      is_gap_explained_ = is_gap_explained_ || (step.limit == resource::stalls &&
+                                                step.ns >= named_wait_share * left_.in_calls);
+    }
+  }
+
+  // An outage has a length. The other failures leave no sign on the attempts that they delayed, so
+  // the one with the most specific evidence gets all the remaining time.
+  void book_failures() {
+    const tally& n = r_.totals.counts;
+    const auto failed_early = static_cast<double>(n[counter::refused_busy] +
+                                                  n[counter::unavailable] + n[counter::doubt_lost]);
+    double unused_wait_ns = failed_early * static_cast<double>(r_.job.shortest_wait().count());
+    bool is_explained = false;
+    const auto book_rest = [&](const std::optional<cause>& failure) {
+      if (!failure || std::exchange(is_explained, true)) return;
+      book_on_keys(*failure, std::max(1.0, unused_wait_ns + take_any()));
+    };
+    for (const auto& failure :
+         {find_starved_holders(r_), find_deadlocks(r_, waits_.busy_ns()), find_leak(r_)})
+      book_rest(failure);
+    if (const auto outage = find_outage(r_, waits_.busy_ns());
+        outage && !is_explained && !is_gap_explained_) {
+      book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
+    }
+    for (const auto& failure : {find_logged_errors(r_), refused_further_keys(r_),
+                                unindexed_rows(r_), oversized_burst(r_)})
+      book_rest(failure);
+    if (const auto pool = waits_.hidden_pool()) book_on_keys(*pool, take_calls(pool->ns));
+  }
+
+  void book_handoffs() {
+    const std::optional<cause> late = waits_.late_wake_up();
+    if (!late) return;
+    // A waiter that lacks a core also wakes late.
+    const waits::profile& p = r_.found.waits;
+    if (has(finding_type::starved) && r_.lock_has.has(feature::server_wait) &&
+        p.handoff_ns < 2 * noise::time_slice_ns * p.handoffs)
+      return;
+    const double ns = take_from({&left_.in_handoffs});
+    if (queues_for_keys_) return book(*late, ns);
+    account_.waited_ns += ns;
+  }
+
+  void book_calls() {
+    const double own_ns = std::max(1.0, waits_.times().in_calls);
+    const double all_ns = left_.behind_releases + left_.in_handoffs + left_.in_calls;
+    double explained_ns = 0;
+    for (const cause& step : steps_) {
+      const double ns = take_calls(step.ns / own_ns * all_ns);
+      explained_ns += ns;
+      book_on_keys(step, ns);
+    }
+    if (2 * explained_ns > all_ns) return;
+    std::optional<cause> slow = waits_.slow_call();
+    const bool has_kept_up =
+        r_.job.arrives_by_rate() && !r_.verdict.saturated && r_.totals.counts.not_granted() == 0;
+    if (has(finding_type::starved) && !slow && !has_kept_up) return book_starvation();
+    std::optional<cause> cpu = saturated_server(r_);
+    if (!cpu && (has(finding_type::generator_cpu) || has(finding_type::near_floor))) {
+      cpu =
+          cause{cause_kind::load_generator, {"bottleneck_generator", {}}, resource::load_generator};
+    }
+    if (cpu)
+      return book(*cpu, sum_of(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
+    if (const auto stalled = waits_.stalled_calls()) book(*stalled, take_calls(stalled->ns));
+    if (!slow) return;
+    if (queues_for_keys_) {
+      slow->advice = {
+          "bottleneck_slow_on_hot_key",
+          {whole_percent(waits_.key_share()), rough_time(waits_.lone_acquire_ns().value_or(0)),
+           rough_time(waits_.lone_release_ns().value_or(0))}};
+    }
+    book_on_keys(*slow, take_calls());
+  }
+
+  // Threads that wait for a core look like a slow server, and keep their keys and connections
+  // longer. The job's own hold time and network delay are the same on any machine.
+  void book_starvation() {
+    if (sum_of(series::hold) > 2 * sum_of(series::release) || mostly_thinks(r_, waits_)) return;
+    book(starved_machine(r_), r_.job.rtt == duration{} ? take_any() : take_calls());
+  }
+
+  void book_queues() {
+    if (waits_.pool_share() >= notable_queue_share) {
+      const message why{
+          "bottleneck_pool",
+          {whole_percent(waits_.pool_share()), fmt::to_string(r_.job.connections.pool_size)}};
+      book({cause_kind::pool, why, resource::pool}, take_from({&left_.in_pool}));
+    }
+    const time_parts for_keys{&left_.behind_holders, &left_.behind_releases, &left_.in_handoffs};
+    const bool are_keys_full = key_utilization(r_) >= full_key_share;
+    if (queues_for_keys_) {
+      book_on_keys(waits_.hot_key(), take_from(for_keys));
+    } else if (are_keys_full) {
+      book({cause_kind::hot_key,
+            {"bottleneck_full_keys", {whole_percent(key_utilization(r_))}},
+            resource::keys},
+           sum_of(series::hold) + take_from(for_keys));
+    }
+    // Any other backlog is a consequence of the causes above. A dropped arrival would have waited
+    // for at least one attempt.
+    if (!lacks_clients(r_) || are_keys_full ||
+        std::ranges::any_of(account_.causes,
+                            [](const cause& c) { return c.kind >= cause_kind::deadlock; }))
+      return;
+    book(too_few_for_rate(r_, waits_),
+         sum_of(series::queue_lag) + sum_of(series::timer_lag) + waits_.busy_ns() + 1);
+  }
+
+  const result& r_;
+  const wait_analysis waits_;
+  const std::vector<cause> steps_ = find_server_steps(r_, waits_);
+  const bool queues_for_keys_ =
+      waits_.key_share() >= notable_queue_share && !mostly_thinks(r_, waits_);
+  waited_times left_;
+  time_account account_;
+  bool is_gap_explained_ = false;
+};
+
+// Such runs have no steady state whose time could be divided.
+std::optional<cause> cause_without_account(const result& r) {
+  if (r.totals.counts.answered() > 0) {
+    return find_deadlocks(r, 0).value_or(
+        cause{cause_kind::unknown, {"bottleneck_burst_with_fault", {}}});
+  }
+  // The clients may have spent the whole window on the backlog of the warm-up.
+  if (r.grants_in_all > 0 && lacks_clients(r)) return too_few_for_rate(r, wait_analysis(r));
+  return find_deadlocks(r, 0);
+}
+
+}  // namespace
+
+std::string_view name_of(cause_kind kind) {
+  constexpr std::array names{
+      "none",           "unknown",      "clients", "hot_key",     "late_wake",
+      "slow_acquire",   "slow_release", "pool",    "hidden_pool", "server",
+      "load_generator", "deadlock",     "errors",  "outage",      "hang"};
+  return names.at(static_cast<std::size_t>(kind));
+}
+
+time_account account_for_time(const result& r) {
+  time_account account;
+  if (r.window_ns <= 0) return account;
+  if (client_hangs(r)) {
+    account.named.push_back({cause_kind::hang, {"bottleneck_hang", {}}, resource::outage});
+  } else if (r.job.is_standby()) {
+    return account;
+  } else if (r.totals.counts.answered() > 0 && (r.job.burst == 0 || r.faults.empty())) {
+    account = accountant(r).settle();
+  } else if (const std::optional<cause> found = cause_without_account(r)) {
+    account.named.push_back(*found);
+  }
+  return account;
+}
+
+}  // namespace lockmark::run
