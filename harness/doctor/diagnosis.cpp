@@ -1,9 +1,13 @@
 #include "harness/doctor/diagnosis.hpp"
 
+#include <fmt/format.h>
+
+#include <set>
 #include <utility>
 
 #include "harness/external_session.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
+#include "harness/measure/server_report.hpp"
 
 namespace lockmark::doctor {
 namespace {
@@ -50,6 +54,31 @@ task<void> report_cluster_changes(housekeeping::housekeeper& keeper, checklist& 
   }
 }
 
+// These are means since the server started. Only a run can tell whether they delay a lock.
+task<void> check_server_work(loop& l, subject& what, checklist& checks) {
+  constexpr std::uint64_t slow_step_us = 5'000;
+  constexpr std::uint64_t long_stall_us = 50'000;
+  server_counters counted;
+  try {
+    counted = co_await what.lock.counters(l, l.now() + housekeeping::contact_timeout);
+  } catch (const std::runtime_error& e) {
+    checks.push_back({"server work", check_status::unchecked, e.what()});
+  }
+  std::set<std::string> named;
+  const run::server_report report = run::take_report(counted);
+  for (const server_work& work : report.work) {
+    const bool stalls = work.effect == work_effect::stalls_server;
+    if (work.each_us < (stalls ? long_stall_us : slow_step_us) || !named.insert(work.name).second)
+      continue;
+    checks.push_back(
+        {"server work",
+         work.kind == work_kind::other_clients ? check_status::warning : check_status::ok,
+         fmt::format("{} takes {} ms on average (count: {}), and {}", work.name,
+                     work.each_us / 1000, work.events,
+                     stalls ? "every request waits for it" : "each write waits for it")});
+  }
+}
+
 task<void> check_lock(loop& l, subject& what, diagnosis& result) {
   if (count_of(result.checks, check_status::failed) > 0) {
     result.checks.push_back({"lock", check_status::unchecked, "fix the failed checks first"});
@@ -60,6 +89,8 @@ task<void> check_lock(loop& l, subject& what, diagnosis& result) {
   }
   const checklist steps = co_await exercise_lock(l, what.lock, what.plan);
   result.checks.insert(result.checks.end(), steps.begin(), steps.end());
+  if (count_of(steps, check_status::failed) == 0)
+    co_await check_server_work(l, what, result.checks);
 }
 
 task<check_result> clean_up(loop& l, subject& what, const housekeeping::housekeeper& keeper,

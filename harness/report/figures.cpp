@@ -362,6 +362,13 @@ constexpr std::array registry{
            .younger = true,
            .csv = "late_grants",
            .json = "/late_grants"},
+    figure{.name = "data_left",
+           .words = "items left on the server per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/server/items_per_grant",
+           .younger = true,
+           .column = {"data left", "残留数据", "", 4, true}},
 };
 
 std::string folded_name(std::string_view name) {

@@ -43,6 +43,10 @@ class sweep_layout {
       add_metric("success_rate", "success rate");
     const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
     if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "recovery");
+    row_refs rows;
+    for (const row& r : sweep_.rows) rows.push_back(&r);
+    for (const std::string_view cost : notable_costs(rows))
+      add_metric(cost, known_figure(cost).words);
     to_.charts.push_back(throughput_versus_latency());
   }
 

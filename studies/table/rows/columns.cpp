@@ -8,6 +8,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "harness/result/cause.hpp"
 #include "studies/table/rows/footnotes.hpp"
 #include "studies/table/rows/table.hpp"
 
@@ -248,6 +249,28 @@ std::string state_text(const row& r) {
   if (!r.valid) return "INVALID";
   if (has_finding(r.reasons, finding_type::runs_left_out)) return "some INVALID";
   return r.unexpected_errors ? "errors" : "yes";
+}
+
+std::vector<std::string_view> notable_costs(const std::vector<const row*>& rows) {
+  constexpr double wide_ratio = 3;
+  const auto known = [&rows](std::string_view metric) {
+    std::vector<double> values;
+    for (const row* r : rows) {
+      if (const auto value = (*r)[metric].value) values.push_back(*value);
+    }
+    return values;
+  };
+  std::vector<std::string_view> metrics;
+  // Only the server counts the commands of an external client.
+  const char* const commands =
+      known("commands").size() < known("server_commands").size() ? "server_commands" : "commands";
+  if (const std::vector<double> each = known(commands); !each.empty()) {
+    const auto [least, most] = std::ranges::minmax(each);
+    if (most >= run::many_commands_per_grant || most > wide_ratio * least)
+      metrics.emplace_back(commands);
+  }
+  if (!known("data_left").empty()) metrics.emplace_back("data_left");
+  return metrics;
 }
 
 std::string metric_heading(std::string_view metric, language in) {

@@ -11,6 +11,9 @@ namespace lockmark::report {
 // REQUIRES: the name of a metric that has a column.
 std::string metric_heading(std::string_view metric, language in);
 
+// The costs to the server that are large in some row, or differ widely between the rows.
+std::vector<std::string_view> notable_costs(const std::vector<const row*>& rows);
+
 // With the value of a sweep: "contended, hold=5ms".
 std::string scenario_text(const row& r, language in);
 

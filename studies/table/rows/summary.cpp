@@ -24,9 +24,9 @@ struct main_metric {
   int drop_order = 0;
 };
 
-constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 1},
-                                  main_metric{"p50", 3},      main_metric{"p99", 4},
-                                  main_metric{"fairness", 2}, main_metric{"recovery"}};
+constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 2},
+                                  main_metric{"p50", 4},      main_metric{"p99", 6},
+                                  main_metric{"fairness", 3}, main_metric{"recovery"}};
 
 bool has_metric(const row_refs& rows, std::string_view name) {
   return std::ranges::any_of(rows, [name](const row* r) { return (*r)[name].value.has_value(); });
@@ -137,7 +137,11 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
     add_key_if_it_varies("setting", [](const row* r) { return r->sweep; });
   }
   table.key_columns = table.columns.size();
-  for (const main_metric& metric : main_metrics) {
+  std::vector<main_metric> metrics(main_metrics.begin(), main_metrics.end());
+  // In a sweep, a cost is often the price of the better latency, so it outlasts p50.
+  for (const std::string_view cost : notable_costs(rows))
+    metrics.push_back({cost, rows.front()->sweep.empty() ? 1 : 5});
+  for (const main_metric& metric : metrics) {
     if (!has_metric(rows, metric.name)) continue;
     add_column(
         {.group = "", .name = metric_heading(metric.name, to.in), .drop_order = metric.drop_order},
