@@ -135,10 +135,15 @@ constexpr auto sentences = std::to_array<sentence>({
              "this machine: it stalled the load generator. Measure on a quieter one",
              "本机：压测程序被停顿。请在更空闲的机器上测量"},
     sentence{"bottleneck_stalled_calls",
-             "unknown: an acquire usually takes {}, but up to {} although its key is free. The "
-             "client, the network or the server pauses, and the server reports no cause",
-             "未知：获取通常耗时 {}，但在键空闲时最长达 {}。客户端、网络或服务器出现停顿"
-             "，而服务器未报告原因"},
+             "unknown: a call usually takes {}, but sometimes up to {}. The client, the network "
+             "or the server pauses, and the server reports no cause",
+             "未知：调用通常耗时 {}，但有时长达 {}。客户端、网络或服务器出现停顿，而服务"
+             "器未报告原因"},
+    sentence{"bottleneck_refusals",
+             "refusals: {} % of the tries were refused although no client of this run held "
+             "their key. Look for a rate limit or a quota",
+             "拒绝：{} % 的请求被拒绝，而本次运行中没有客户端持有其键。请检查速率限制或配"
+             "额"},
     sentence{"bottleneck_thinking",
              "none: nothing is saturated, and the clients think for {} % of their time",
              "无：没有资源饱和，客户端 {} % 的时间在思考"},

@@ -14,6 +14,13 @@ inline constexpr double largest_loss = 0.9;
 // A queue is assumed to be idle for at least this share of the time, so that a backlog ends.
 inline constexpr double least_spare_share = 0.01;
 
+// The rate of stalls comes from samples, and the server's own queue is unknown. This factor covers
+// both.
+inline constexpr double safety_factor = 1.5;
+// A stall delays a cycle only if it covers one of these: the grant, the end of the hold, the reply
+// to the release, and the end of the think time.
+inline constexpr double wakes_per_cycle = 4;
+
 // A gain is the factor by which a quiet host could have improved a value. Above these, the value is
 // marked as a bound. Below them, two runs on a quiet host differ as much.
 inline constexpr double marked_tps_gain = 1.02;

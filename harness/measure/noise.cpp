@@ -38,6 +38,16 @@ double best_latency_ns(const stalls& host, const stats::attempts& all, double q)
   }
 }
 
+// The share of the throughput that stalls have cost. A client sleeps through most short ones.
+double stalled_share(const evidence& seen) {
+  const stalls& host = seen.stalls;
+  const double from_ns = seen.shortest_stall_ns;
+  const double of_time = host.time_share(from_ns) + (from_ns * host.rate(from_ns));
+  const double longest_ns = std::max(host.longest_ns(), 1.0);
+  return std::min(largest_loss, of_time * std::min(1.0, wakes_per_cycle * longest_ns / 2 /
+                                                            std::max(1.0, seen.cycle_ns)));
+}
+
 void add_latencies(const stalls& host, const stats::attempts& all, range& to) {
   const auto fastest_ns = static_cast<double>(all.granted.min_ns());
   for (std::size_t i = 0; i < quantiles.size(); ++i) {
@@ -85,11 +95,14 @@ double stalls::rate(double ns) const {
 }
 
 double stalls::queue_factor() const {
-  return 1 / std::max(least_spare_share, 1 - utilization.value_or(0));
+  return utilization ? std::max(safety_factor, 1 / std::max(least_spare_share, 1 - *utilization))
+                     : 1;
 }
 
 double stalls::delayed_share(double ns) const {
-  const double caught = rate(ns) * attempt_ns;
+  const double caught = (safety_factor * rate(std::max(usual_wake_ns, ns / safety_factor)) *
+                         (ns < longest_ns() ? attempt_ns : 0)) +
+                        std::min(rate(ns) * hold_ns, time_share(ns));
   if (!utilization) return std::min(1.0, caught + share_above(start_delays, ns));
   const auto arrived = [this](double left_ns) {
     return std::max(time_share(left_ns), share_above(start_delays, left_ns));
@@ -118,8 +131,7 @@ range range_of(const evidence& seen, double lost_share) {
   found.failed_share =
       std::min(failed, too_slow + host.delayed_share(std::max(usual_wake_ns, seen.wait_ns / 4)));
 
-  const double stalled = std::min(
-      largest_loss, host.time_share(time_slice_ns) + (time_slice_ns * host.rate(time_slice_ns)));
+  const double stalled = stalled_share(seen);
   found.tps_gain = 1 / ((1 - stalled) * (1 - (lost_share * (1 - seen.fixed_cycle_share))));
   if (host.utilization && seen.tps > 0) {
     const double with_failed = 1 + (found.failed_share / std::max(least_spare_share, 1 - failed));

@@ -31,6 +31,7 @@ struct stalls {
   double workers = 1;
   double window_ns = 0;
   double attempt_ns = 0;  // the mean time in which a stall can catch an attempt
+  double hold_ns = 0;     // clients whose holds end during a stall then compete at once
   // Of the busiest key or of the clients, if attempts keep arriving during a stall.
   std::optional<double> utilization{};
 
@@ -52,6 +53,8 @@ struct evidence {
   // The shares of a latency and of a cycle that more CPU time would not shorten.
   double fixed_latency_share = 0;
   double fixed_cycle_share = 0;
+  double cycle_ns = 0;
+  double shortest_stall_ns = usual_wake_ns;  // that costs throughput
 };
 
 inline constexpr std::array quantiles{0.5, 0.9, 0.95, 0.99, 0.999, 0.9999};

@@ -132,8 +132,11 @@ bool judge_noise(const self_measurement& m, const noise::evidence& seen, validit
     std::ranges::move(host_findings(m, seen.stalls), std::back_inserter(v.reasons));
   }
   // Attempts that start late while an idle thread wakes in time have waited for lockmark itself.
-  const bool was_late_alone =
-      lost == 0 && m.frozen.share == 0 && m.timer_lag_p99_ns > 2 * m.hiccup_p999_ns;
+  const bool was_late_alone = lost == 0 && m.frozen.share == 0 &&
+                              static_cast<double>(m.timer_lag_p99_ns) > noise::usual_wake_ns &&
+                              m.timer_lag_p99_ns > 2 * m.hiccup_p999_ns &&
+                              seen.stalls.time_share(static_cast<double>(m.timer_lag_p99_ns) / 2) <
+                                  notable_stalled_share / 10;
   const bool lacked_cpu = has_finding(limits, finding_type::generator_cpu);
   const bool is_stalled = v.range.changes_answer && !was_late_alone;
   v.is_own_limit = !starved && (limits.empty() ? was_late_alone : lacked_cpu || !is_stalled);
@@ -186,6 +189,7 @@ validity judge(const self_measurement& m, noise::evidence seen) {
   // Beside a saturated server, short waits for a core are part of the load.
   if (m.closed_loop && m.server_saturated)
     seen.stalls.wake_delays = seen.stalls.start_delays = nullptr;
+  if (fills_machine(m)) seen.shortest_stall_ns = noise::time_slice_ns;
   validity v;
   const bool is_limited = judge_noise(m, seen, v);
   v.bound = v.range.marks_any() && (m.closed_loop || !is_limited);

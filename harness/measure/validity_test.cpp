@@ -13,7 +13,6 @@ using testing::ElementsAre;
 using testing::Field;
 using testing::HasSubstr;
 using testing::IsEmpty;
-using testing::Not;
 
 // A run in which nothing is wrong.
 self_measurement clean(bool closed_loop) {
@@ -53,12 +52,9 @@ const limit limits[] = {
     {[](self_measurement& m) { m.busiest_worker = 0.95; }, "a load thread used 95 %"},
     {[](self_measurement& m) { m.busy_proxies = 0.9; }, "lockmark's proxies used 90 % of a core"},
     {[](self_measurement& m) { m.process_cpu = 0.9; }, "the load generator used 90 %"},
-    {[](self_measurement& m) { m.timer_lag_p99_ns = 600'000; }, "started 0.60 ms late"},
-    {[](self_measurement& m) { m.hiccup_p999_ns = 11'000'000; }, "host stalls (11.00 ms at p99.9)"},
     {[](self_measurement& m) { m.pipe_unknown = true; }, "does not timestamp its replies"},
     {[](self_measurement& m) { m.pipe_share = 0.4; }, "IPC took 40 % of the time"},
     {[](self_measurement& m) { m.unplanned_share = 0.1; }, "waited for planned cycles for 10 %"},
-    {[](self_measurement& m) { m.steal = 0.05; }, "the hypervisor took 5.0 %"},
     {[](self_measurement& m) { m.times_throttled = 3; }, "throttled the load generator 3 times"},
 };
 
@@ -76,16 +72,54 @@ TEST(validity, a_slow_harness_bounds_a_closed_loop_and_invalidates_an_open_one) 
   }
 }
 
-// The tolerated lag is 5 % of the reported p99, and never below 200 us.
-TEST(validity, lag_is_held_against_what_is_reported) {
+// Ten seconds with 10,000 attempts of 1 ms, and a thread that wakes each millisecond.
+class noisy_host : public testing::Test {
+ protected:
+  validity judged(bool is_open) {
+    responses.record(1'000'000, 10'000 - responses.count());
+    wakes.record(20'000, 10'000 - wakes.count());
+    seen.stalls = {.wake_delays = &wakes, .window_ns = 1e10, .attempt_ns = 1e6};
+    if (is_open) seen.stalls.utilization = 0.1;
+    seen.responses.emplace(stats::attempts{responses});
+    seen.tps = 1000;
+    m.closed_loop = !is_open;
+    return judge(m, seen);
+  }
+  void stall(std::int64_t length_ms) {
+    for (std::int64_t left_ms = length_ms; left_ms > 0; --left_ms) {
+      wakes.record(left_ms * 1'000'000);
+      responses.record((left_ms + 1) * 1'000'000);
+    }
+  }
+
   self_measurement m = clean(false);
-  m.timer_lag_p99_ns = 450'000;
-  EXPECT_TRUE(judge(m).valid);
-  m.reported_p99_ns = 1'000'000;
-  m.hiccup_p999_ns = 0;
-  EXPECT_FALSE(judge(m).valid);
-  m.timer_lag_p99_ns = 150'000;
-  EXPECT_TRUE(judge(m).valid);
+  stats::histogram responses, wakes;
+  noise::evidence seen;
+};
+
+TEST_F(noisy_host, marks_nothing_if_its_stalls_miss_the_percentiles) {
+  stall(30);
+  m.cpu_waiting = 0.95;
+  EXPECT_FALSE(judged(true).bound);
+  EXPECT_THAT(judged(true).reasons, IsEmpty());
+}
+
+TEST_F(noisy_host, marks_only_the_tail_that_it_disturbed) {
+  stall(200);
+  m.cpu_waiting = 0.95;
+  const validity v = judged(true);
+  EXPECT_TRUE(v.valid && v.bound);
+  EXPECT_FALSE(v.range.marks_tps || v.range.changes_answer || v.is_own_limit);
+  EXPECT_EQ(v.range.marks_from, 0.99);
+  EXPECT_NEAR(v.range.best_ns[noise::p99_index].value_or(0), 1e6, 1e4);
+  EXPECT_THAT(v.reasons, Contains(Field(&message::id, "cpu_waiting")));
+}
+
+TEST_F(noisy_host, does_not_stretch_the_holds_of_the_job_by_its_steal) {
+  m.steal = 0.15;
+  EXPECT_TRUE(judged(false).range.changes_answer);
+  seen.fixed_cycle_share = 0.999;
+  EXPECT_FALSE(judged(false).bound);
 }
 
 // A response from which more than half of itself was taken is an estimate in any loop, and no
@@ -108,7 +142,7 @@ TEST(validity, a_long_pipe_leaves_an_estimate) {
                 ElementsAre(HasSubstr("(2.10 ms at p50, limit 2.00 ms)")));
     m.reported_p50_ns = 20'000;
     m.reported_p99_ns = 50'000;
-    m.hiccup_p999_ns = m.hiccup_p99_of_time_ns = 0;
+    m.hiccup_p999_ns = 0;
     m.pipe_p50_ns = m.pipe_p99_ns = 1'000'000;
     EXPECT_TRUE(judge(m).valid);
   }
@@ -170,24 +204,6 @@ TEST(validity, an_offered_rate_near_the_floor_is_invalid) {
   self_measurement m = clean(false);
   m.floor_rate_per_s = 1500;
   EXPECT_FALSE(judge(m).valid);
-}
-
-// Waiting tasks explain delays that were found, and are no finding by themselves.
-TEST(validity, names_a_shortage_of_cores_only_where_it_explains_something) {
-  for (const bool closed : {true, false}) {
-    self_measurement m = clean(closed);
-    m.cpu_waiting = 0.95;
-    EXPECT_TRUE(judge(m).valid);
-    EXPECT_FALSE(judge(m).bound);
-    EXPECT_THAT(judge(m).reasons, IsEmpty());
-    m.steal = 0.05;
-    EXPECT_THAT(judge(m).reasons, ElementsAre(Field(&message::id, "steal")));
-    m.hiccup_p999_ns = 11'000'000;
-    EXPECT_THAT(texts_of(judge(m).reasons),
-                Contains("too few CPU cores: tasks waited for a core 95 % of the time"));
-    m.cpu_waiting = 0.02;
-    EXPECT_THAT(judge(m).reasons, Not(Contains(Field(&message::id, "cpu_waiting"))));
-  }
 }
 
 TEST(pressure, is_read_as_the_kernel_writes_it) {

@@ -40,7 +40,7 @@ TEST(caveats, apply_to_the_metrics_that_they_affect) {
               ElementsAre("tps", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("steal", 0.3))), ElementsAre("tps", "p50", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("starved"))), ElementsAre("tps", "p50", "p99"));
-  EXPECT_TRUE(is_host_noise("starved"));
+  EXPECT_TRUE(is_host_noise(message("starved", {}).type()));
   EXPECT_THAT(bounds_in(row_of(limited_by("busy_worker"))), ElementsAre("tps", "p50", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("from_the_future"))), ElementsAre("tps", "p50", "p99"));
 }

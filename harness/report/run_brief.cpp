@@ -97,15 +97,6 @@ badness badness_of_operation(const operation_row& o) {
   return {true, o.success_rate.value.value_or(0), -o.p99.value.value_or(0)};
 }
 
-// Groups the digits of the measured value. The limit and any error stay as the user wrote them.
-std::string limit_for_people(const std::string& text) {
-  const std::size_t from = text.find(" was ");
-  if (from == std::string::npos) return text;
-  const std::size_t to = std::min(text.find(", ", from), text.size());
-  return text.substr(0, from) + with_grouped_numbers(text.substr(from, to - from)) +
-         text.substr(to);
-}
-
 class brief_entries {
  public:
   explicit brief_entries(const recorded_run& run)
@@ -192,8 +183,7 @@ class brief_entries {
     screen_entry& exclusion = copy("verdict");
     exclusion.label = "exclusion";
     std::string& text = exclusion.items.at(0);
-    text.erase(std::min(text.find(" (violation rate"), text.size()));
-    if (text.starts_with("held")) text = with_grouped_numbers(text);
+    text = brief_verdict_sentence(run_);
     if (verdict_.headline().find(text) != std::string::npos) exclusion.items.clear();
     copy("checked");
     add_violation();

@@ -1,5 +1,7 @@
 #include "harness/report/run_numbers.hpp"
 
+#include <algorithm>
+
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 
@@ -35,6 +37,14 @@ std::optional<std::string> formatted_for_run(const std::string& format, const js
   if (format == "count" || format == "value") return with_grouped_numbers(*text);
   if (text->starts_with('-') && trimmed(*text, "-0.").empty()) text->erase(0, 1);
   return text;
+}
+
+std::string limit_for_people(const std::string& text) {
+  const std::size_t from = text.find(" was ");
+  if (from == std::string::npos) return text;
+  const std::size_t to = std::min(text.find(", ", from), text.size());
+  return text.substr(0, from) + with_grouped_numbers(text.substr(from, to - from)) +
+         text.substr(to);
 }
 
 }  // namespace lockmark::report

@@ -19,4 +19,7 @@ std::string with_plain_numbers(std::string_view sentence);
 std::optional<std::string> formatted_for_run(const std::string& format, const json& value,
                                              const templates::lookup& get);
 
+// Groups the digits of the measured value. The limit and any error stay as the user wrote them.
+std::string limit_for_people(const std::string& text);
+
 }  // namespace lockmark::report

@@ -34,7 +34,7 @@ std::string unknown_text(const row& r) {
   return fmt::format("unknown: no violation was observed, but {}", why);
 }
 
-std::string exclusion_text(const json& content, const row& r) {
+std::string exclusion_text(const json& content, const row& r, bool is_brief = false) {
   const json& verdict = content.at("verdict");
   if (look(verdict, {"probe", "state"}) == "granted_twice") return r.verdict().headline();
   if (r["violations"].value.value_or(0) > 0) {
@@ -60,13 +60,14 @@ std::string exclusion_text(const json& content, const row& r) {
     return fmt::format("{}: no violation in {} {} (too few to estimate a violation rate)", held,
                        chances, of);
   }
+  if (is_brief) return fmt::format("{}: no violation in {} {}", held, with_separators(chances), of);
   return fmt::format(
       "{}: no violation in {} {} (violation rate below 1 in {:.0f}, with 95 % confidence)", held,
       chances, of, std::floor(1 / below));
 }
 
-std::string verdict_text(const json& content, const row& r) {
-  if (!r.stuck() || !r.progress_note) return exclusion_text(content, r);
+std::string verdict_text(const json& content, const row& r, bool is_brief = false) {
+  if (!r.stuck() || !r.progress_note) return exclusion_text(content, r, is_brief);
   const bool violated = r.lock_state() == verdicts::lock_state::not_held;
   return (violated ? exclusion_text(content, r) + "; " : "") + text_of(*r.progress_note);
 }
@@ -338,6 +339,10 @@ std::vector<run_line> run_lines(const recorded_run& run) {
 
 std::string run_title(const recorded_run& run) {
   return from_content(run, title_of);
+}
+
+std::string brief_verdict_sentence(const recorded_run& run) {
+  return terminal_text(verdict_text(run.content, row_of(run), true));
 }
 
 std::string verdict_sentence(const recorded_run& run) {

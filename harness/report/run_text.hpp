@@ -36,6 +36,8 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width = 10
 
 // The verdict in one sentence: "held: no violation in 5000 contended requests (...)".
 std::string verdict_sentence(const recorded_run& run);
+// The same without the bound on the violation rate.
+std::string brief_verdict_sentence(const recorded_run& run);
 
 // The report of a single run as Markdown, for a comment on a pull request: under
 // most_markdown_bytes, whatever run.json contains.

@@ -19,7 +19,8 @@ class busy_clients : public testing::Test {
     r.totals[series::service].record(1'000'000, 8000);
     r.totals[series::release].record(1'000'000, 8000);
   }
-  std::string advice() const {
+  std::string advice() {
+    r.account = account_for_time(r);
     const auto found = find_bottleneck(r);
     return found ? std::string(found->advice.id) : "";
   }
@@ -86,8 +87,9 @@ TEST_F(busy_clients, that_reach_their_rate_are_not_promised_more_throughput) {
   r.window_ns *= 2;
   r.server = {{"cpu_us.a", 100'000}};
   r.verdict.valid = r.verdict.saturated = true;
-  r.bottleneck = find_bottleneck(r);
+  r.account = account_for_time(r);
   apply_shortfalls(r);
+  r.bottleneck = find_bottleneck(r);
   EXPECT_EQ(r.bottleneck ? r.bottleneck->advice.id : "", "bottleneck_clients_queued");
 }
 
@@ -138,8 +140,9 @@ TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.verdict.valid = r.verdict.saturated = true;
   r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
   r.self.unserved_share = 0.5;
-  r.bottleneck = find_bottleneck(r);
+  r.account = account_for_time(r);
   apply_shortfalls(r);
+  r.bottleneck = find_bottleneck(r);
   EXPECT_EQ(advice(), "bottleneck_starved");
   EXPECT_TRUE(r.verdict.valid);
 }
@@ -189,6 +192,37 @@ TEST_F(busy_clients, are_limited_by_deadlocks_only_if_these_affect_the_run) {
   EXPECT_EQ(advice(), "bottleneck_server");
   r.totals.errors.add("Deadlock found when trying to get lock");
   EXPECT_EQ(advice(), "bottleneck_deadlocks");
+}
+
+TEST_F(busy_clients, have_no_slow_calls_if_only_the_probe_was_slow) {
+  r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{8},
+                          .lone_release = std::chrono::milliseconds{3}};
+  r.totals[series::service].reset();
+  r.totals[series::service].record(4'000'000, 8000);
+  r.found.waits.add({1, {0, 0, 0, 4e6}}, 4'000'000, 8000);
+  EXPECT_NE(advice(), "bottleneck_slow_acquire");
+  r.totals[series::service].reset();
+  r.totals[series::service].record(8'000'000, 8000);
+  EXPECT_EQ(advice(), "bottleneck_slow_acquire");
+}
+
+TEST_F(busy_clients, have_a_hidden_pool_only_inside_a_library) {
+  r.server = {{"cpu_us.a", 950'000}};
+  r.found.waits.add({1, {0, 0, 0, 1e6}}, 1'000'000, 8000);
+  r.found.waits.coupling.long_wait_ns = 9e9;
+  r.found.waits.coupling.windows[0] = {100, 100, {100, 1}, {100, 1}};
+  EXPECT_EQ(advice(), "bottleneck_server_cpu");
+  r.client.emplace();
+  EXPECT_EQ(advice(), "bottleneck_hidden_pool");
+}
+
+TEST_F(busy_clients, in_a_burst_that_cannot_fit_do_not_blame_a_starved_machine) {
+  r.job = config::parse_job("load: {clients: 200, burst: 200}\nkeys: one\nhold: 10ms\nwait: 1s\n",
+                            "job");
+  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.found.grants = r.totals.counts[counter::refused_deadline] = 50;
+  r.totals[series::hold].record(10'000'000, 50);
+  EXPECT_EQ(advice(), "bottleneck_burst");
 }
 
 TEST_F(busy_clients, have_kept_up_only_if_they_got_their_locks) {

@@ -115,6 +115,22 @@ std::optional<cause> find_logged_errors(const result& r) {
   return cause{cause_kind::errors, {"bottleneck_logged", {whole_percent(share)}}};
 }
 
+std::optional<cause> find_refusals(const result& r) {
+  const waits::profile& profile = r.found.waits;
+  const bool is_otherwise_healthy = r.totals.errors.total() == 0 && !has_harmful_faults(r.job) &&
+                                    r.progress.state() == progress_state::ok && !r.progress.leaks();
+  const auto tries = static_cast<double>(r.totals.counts[counter::tries]);
+  if (!is_otherwise_healthy || tries <= 0 || r.job.has_steps() || profile.all().attempts <= 0)
+    return std::nullopt;
+  const double retries = tries - static_cast<double>(r.attempts());
+  const double refused =
+      (retries + static_cast<double>(r.totals.counts[counter::refused_busy])) / tries;
+  const double with_holder =
+      std::max(profile.contended / profile.all().attempts, profile.all().share(waits::part::held));
+  if (refused < named_wait_share || with_holder > refused / 10) return std::nullopt;
+  return cause{cause_kind::unknown, {"bottleneck_refusals", {whole_percent(refused)}}};
+}
+
 std::optional<cause> find_leak(const result& r) {
   const bool has_cost = 100 * r.totals.counts.not_granted() >= r.attempts() ||
                         r.found.waits.all().share(waits::part::free) >= 0.25;

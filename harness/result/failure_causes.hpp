@@ -18,6 +18,7 @@ bool client_hangs(const result& r);
 
 // Each returns nothing unless the evidence shows this cause.
 std::optional<cause> find_logged_errors(const result& r);
+std::optional<cause> find_refusals(const result& r);
 // Also estimates the time that it cost. `busy_ns`: see wait_analysis.
 std::optional<cause> find_outage(const result& r, double busy_ns);
 

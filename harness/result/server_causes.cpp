@@ -35,15 +35,22 @@ bool is_from_another_client(const server_work& work, const result& r) {
   return work.kind == work_kind::other_clients && (!r.client || 2 * work.events < r.grants_in_all);
 }
 
+// A server that waits for a core in the middle of a step reports that time as part of the step.
+double shortest_step_ns(const result& r) {
+  return has_finding(r.verdict.reasons, finding_type::starved) ? 2 * noise::time_slice_ns
+                                                               : usual_step_ns;
+}
+
 std::optional<cause> sampled_wait(const server_work& work, const result& r,
                                   const waited_times& times) {
   const double waited_ns = time_share_of(work, r) * static_cast<double>(r.window_ns);
+  const bool is_of_others = work.kind == work_kind::other_clients;
   // Far more than the clients waited in all is the time of another program with the same login.
-  if (2 * waited_ns < usual_step_ns * static_cast<double>(r.attempts()) ||
+  if (waited_ns < (is_of_others ? usual_stall_ns : shortest_step_ns(r)) *
+                      static_cast<double>(r.attempts()) ||
       waited_ns > 2 * times.total())
     return std::nullopt;
   const double share = std::min(1.0, waited_ns / std::max(1.0, times.in_calls));
-  const bool is_of_others = work.kind == work_kind::other_clients;
   return cause{cause_kind::server,
                {is_of_others ? "bottleneck_server_blocked" : "bottleneck_server_wait",
                 {work.name, whole_percent(share)}},
@@ -58,7 +65,7 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const stats::histogram& releases = r.totals[series::release];
   // One step can serve a write of every client at once.
   const bool are_enough = 2 * work.events * r.job.clients_in_all() >= r.grants_in_all;
-  if (step_ns < usual_step_ns || releases.empty() || !are_enough) return std::nullopt;
+  if (step_ns < shortest_step_ns(r) || releases.empty() || !are_enough) return std::nullopt;
   const double calls_ns = waits.times().in_calls;
   const double busy = std::min(1.0, time_share_of(work, r));
   // A write also waits for the step that is in progress.
@@ -151,7 +158,6 @@ std::vector<cause> find_server_steps(const result& r, const wait_analysis& waits
   return all;
 }
 
-// A lock may keep something for each key, which stops growing once every key has been used.
 std::optional<double> items_per_grant(const result& r) {
   constexpr std::uint64_t fewest_items = 30;
   if (r.server_did.items < fewest_items + r.job.clients_in_all() || r.grants_in_all == 0)
@@ -173,7 +179,7 @@ std::vector<message> server_costs(const result& r) {
          {fmt::format("{:.0f}", commands / grants),
           fmt::format("{:.0f}", commands / std::max(r.window_s(), r.server_counted_s))}});
   }
-  if (const auto items = items_per_grant(r)) {
+  if (const auto items = items_per_grant(r); items && !r.server_did.is_trimmed) {
     costs.push_back({"cost_items",
                      {fmt::format("{:.1f}", *items), r.server_did.item_unit,
                       fmt::to_string(r.server_did.items)}});

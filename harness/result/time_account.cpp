@@ -130,7 +130,7 @@ class accountant {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     }
     for (const auto& failure : {find_logged_errors(r_), refused_further_keys(r_),
-                                unindexed_rows(r_), oversized_burst(r_)})
+                                unindexed_rows(r_), oversized_burst(r_), find_refusals(r_)})
       book_rest(failure);
     if (const auto pool = waits_.hidden_pool()) book_on_keys(*pool, take_calls(pool->ns));
   }

@@ -144,15 +144,29 @@ waits::split wait_analysis::slower_than(double ns) const {
 
 // Most calls are fast, but some take far longer, although nobody has their key.
 std::optional<cause> wait_analysis::stalled_calls() const {
-  const double usual_ns = median_ns(r_, series::service);
-  const double threshold_ns = std::max(2 * slow_tail_ns, slow_tail_factor * usual_ns);
-  const double stalled_ns = slower_than(threshold_ns)[part::free] - (scale_ * profile_.handoff_ns);
-  const auto longest_ns = static_cast<double>(r_.totals[series::service].max_ns());
+  const double usual_ns = std::max(lone_acquire_ns_.value_or(0), median_ns(r_, series::release));
+  const double acquire_ns =
+      2 * profile_.contended < sums_.attempts ? median_ns(r_, series::service) : 0;
+  const double threshold_ns =
+      std::max(2 * slow_tail_ns, slow_tail_factor * std::max(usual_ns, acquire_ns));
+  const waits::split slow = slower_than(threshold_ns);
+  double stalled_ns = std::max(0.0, slow[part::free] - (scale_ * profile_.handoff_ns));
+  // Most of a slow acquire may have been spent behind a holder.
+  const bool were_acquires_slow = 2 * stalled_ns > slow[part::free] + slow[part::held];
+  auto longest_ns =
+      static_cast<double>(were_acquires_slow ? r_.totals[series::service].max_ns() : 0);
+  r_.totals[series::release].for_each_bucket(
+      [&](std::int64_t from_ns, std::int64_t, std::int64_t count) {
+        if (static_cast<double>(from_ns) < threshold_ns) return;
+        stalled_ns += static_cast<double>(from_ns * count);
+        longest_ns = std::max(longest_ns, static_cast<double>(from_ns));
+      });
   if (stalled_ns <= 0 || longest_ns < threshold_ns || !r_.faults.empty()) return std::nullopt;
   const auto host_ns = static_cast<double>(r_.hiccup.max_ns());
   if (2 * host_ns > longest_ns) return std::nullopt;
   return cause{cause_kind::unknown,
-               {"bottleneck_stalled_calls", {rough_time(usual_ns), rough_time(longest_ns)}},
+               {"bottleneck_stalled_calls",
+                {rough_time(std::max(usual_ns, acquire_ns)), rough_time(longest_ns)}},
                resource::stalls,
                stalled_ns};
 }

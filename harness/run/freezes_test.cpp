@@ -111,13 +111,16 @@ TEST(freeze, of_a_tenth_of_a_second_changes_no_figure_and_is_told) {
   }
 }
 
-// A tenth of the time: a closed loop is left with bounds, an open one with nothing.
+// A tenth of the time: a closed loop loses throughput, and an open one its tail.
 TEST(freeze, of_a_part_of_the_window_bounds_a_closed_loop) {
   const result closed = run_with_stop(loops[0], 2s);
   EXPECT_TRUE(closed.verdict.valid && closed.verdict.bound);
   EXPECT_THAT(texts_of(closed.verdict.reasons),
               Contains(HasSubstr("lockmark stalled unexpectedly")));
-  EXPECT_FALSE(run_with_stop(loops[1], 2s).verdict.valid);
+  const validity open = run_with_stop(loops[1], 2s).verdict;
+  EXPECT_TRUE(open.valid && open.bound);
+  EXPECT_GT(open.range.marks_from, 0.5);
+  EXPECT_TRUE(closed.verdict.range.marks_tps && !open.range.marks_tps);
 }
 
 faults::infliction pause_of(std::uint32_t participant, std::int64_t at_ns, duration lasted) {

@@ -142,6 +142,8 @@ noise::evidence noise_evidence_of(const result& r) {
         {busiest_key_share(r, turn_ns), server_cpu_share(r).value_or(0),
          attempts_per_client * (turn_ns + quantile_ns(series::service, 0.1)) / host.window_ns});
   }
+  if (r.job.clients_in_all() > 1 && !host.utilization) host.hold_ns = hold_ns;
+  if (!host.utilization) seen.cycle_ns = host.window_ns / std::max(1.0, attempts_per_client);
   const waits::split waited = r.found.waits.all();
   const double at_lock_ns = std::max(1.0, waited.total_ns() - waited[waits::part::queued]);
   seen.fixed_latency_share =

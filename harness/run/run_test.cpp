@@ -219,7 +219,7 @@ TEST(open_loop, is_invalid_if_its_clients_cannot_deliver_the_rate) {
     EXPECT_EQ(r.verdict.incomplete, rate > 333) << rate;
     EXPECT_EQ(r.verdict.valid, rate < 333) << rate;
     EXPECT_FALSE(r.verdict.saturated) << rate;
-    EXPECT_EQ(r.bottleneck.value().kind, "clients") << rate;
+    EXPECT_EQ(r.bottleneck.value().kind, cause_kind::clients) << rate;
   }
 }
 
@@ -230,8 +230,10 @@ hold: 5ms
 wait: 10s
 stop: {duration: 6s}
 options: {stall_at: 3s, stall_for: )";
-  EXPECT_EQ(run_simulated("faulty/lock", load + "0}\n").bottleneck.value().kind, "hot_key");
-  EXPECT_EQ(run_simulated("faulty/lock", load + "2s}\n").bottleneck.value().kind, "outage");
+  EXPECT_EQ(run_simulated("faulty/lock", load + "0}\n").bottleneck.value().kind,
+            cause_kind::hot_key);
+  EXPECT_EQ(run_simulated("faulty/lock", load + "2s}\n").bottleneck.value().kind,
+            cause_kind::outage);
 }
 
 // M/M/1 at a utilization of 0.5: the mean wait equals the mean hold time.

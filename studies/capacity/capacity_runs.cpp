@@ -39,8 +39,11 @@ void observe_limit(const run::result& r, capacity::observation& o) {
   o.server_was_saturated = limit == resource::server && run::saturated_server(r);
   o.lacked_cores = limit == resource::load_generator ||
                    run::lacks_idle_cores(r.self, !r.hosts.empty(), r.job.instances);
-  if (has_finding(r.verdict.reasons, finding_type::starved))
-    o.starved_gain = r.verdict.range.tps_gain;
+  if (has_finding(r.verdict.reasons, finding_type::starved)) {
+    // A saturated resource cannot have lost more time than all threads together waited for a core.
+    const double lost = std::min(noise::largest_loss, r.self.run_queue_cores.value_or(0));
+    o.starved_gain = std::min(r.verdict.range.tps_gain, 1 / (1 - lost));
+  }
   const run::server_report& did = r.server_did;
   if (!did.free_bytes || did.bytes == 0 || !run::items_per_grant(r)) return;
   o.storage = {static_cast<double>(did.bytes) / static_cast<double>(r.grants_in_all),
@@ -63,6 +66,10 @@ capacity::observation observe(const run::result& r, const std::string& folder,
 
   o.granted_per_s = r.tps();
   o.granted_share = r.success_rate();
+  if (const auto tries = std::max(r.attempts(), r.totals.counts[run::counter::tries]); tries > 0) {
+    o.granted_share_of_tries =
+        static_cast<double>(r.totals.counts[run::counter::granted]) / static_cast<double>(tries);
+  }
   const auto& refused = r.totals.failed_service.times.refused;
   if (refused && 2 * r.totals.counts[run::counter::refused_busy] > r.totals.counts.not_granted()) {
     o.refused_after_s = static_cast<double>(refused->value_at_quantile(0.5)) / 1e9;

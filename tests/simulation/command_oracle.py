@@ -90,7 +90,7 @@ def check_capacity(played):
     if study is None:
         yield f"capacity: {played.conclusion['headline']}"
         return
-    most = 1 / (2 * lock["service"])  # an acquire and a release
+    most = lock["quota"] or 1 / (2 * lock["service"])  # an acquire and a release
     verdict, can = study["answer"]["verdict"], played.case.limit[1] < most
     right = ("NO", "UNKNOWN") if lock["defect"] else ("YES",) if can else ("NO",)
     if verdict not in right or played.status != {"YES": 0, "NO": 1, "UNKNOWN": 3}[verdict]:

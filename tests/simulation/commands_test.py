@@ -39,6 +39,17 @@ class Commands(unittest.TestCase):
     def test_capacity(self):
         self.play("capacity", range(8))
 
+    def test_healthy_systems_get_a_plain_pass_on_a_mildly_noisy_host(self):
+        seen = self.play("noisy_run", range(80))
+        self.assertGreaterEqual(seen["plain"], 0.95 * seen["mild"], seen)
+
+    def test_clear_questions_get_an_answer_on_a_mildly_noisy_host(self):
+        seen = self.play("noisy_gate", range(4)) + self.play("noisy_capacity", range(6))
+        self.assertEqual(seen["answered"], seen["asked"], seen)
+
+    def test_a_planted_cause_is_named_and_its_advice_helps(self):
+        self.play("cause", range(80))
+
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1])

@@ -36,10 +36,12 @@ class Case:
     locks: dict
     stalls: list = field(default_factory=list)
     limit: tuple = ()  # a metric and its bound
+    host: dict = field(default_factory=dict)  # short stalls and CPU readings; see noisy_hosts.py
+    records: bool = True
 
     def world(self):
-        return {"seed": self.seed, "locks": self.locks, "stalls": self.stalls,
-                "records": self.command not in ("gate", "capacity")}
+        return {"seed": self.seed, "locks": self.locks, "stalls": self.stalls, "host": self.host,
+                "records": self.records and self.command not in ("gate", "capacity")}
 
 
 def ms(seconds):

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "harness/base/invariant.hpp"
+#include "harness/measure/hiccup.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/guarding.hpp"
 #include "program/program.hpp"
@@ -48,7 +49,8 @@ class simulated_run {
                .guard = guard_.get(),
                .has_steps = setup_.workload.has_steps},
         pool_(time_, roles_, workers_),
-        faults_(server_, pool_) {
+        faults_(server_, pool_),
+        random_(seed, 3) {
     dynamic_cast<late_driver&>(setup_.behind).model =
         driver_for(server_, time_, static_cast<std::uint32_t>(setup_.job.clients), workers_);
     setup_.injector = &faults_;
@@ -66,10 +68,7 @@ class simulated_run {
     r.workers = workers_;
     run::run_controller controller(setup_, main_.events, pool_, window_, setup_.on_stuck);
     time_.run(main_, controller.conduct(r));
-    // The readings of the real host say nothing about the simulated one.
-    r.harness_cpu = r.busiest_worker = r.self.steal = 0;
-    r.self.cpu_waiting.reset();
-    r.self.times_throttled = 0;
+    read_host(r);
     run::judge_run(r, 1);
     if (world_.at("records") == true) save_record();
     return r;
@@ -78,12 +77,55 @@ class simulated_run {
   bool can_be_destroyed() const { return !pool_.has_deaths(); }
 
  private:
+  // The readings of the real host say nothing about the simulated one.
+  void read_host(run::result& r) const {
+    using namespace std::chrono_literals;
+    const json& host = world_.at("host");
+    r.harness_cpu = r.busiest_worker = 0;
+    r.self.steal = host.value("steal", 0.0);
+    r.self.cpu_waiting.reset();
+    r.self.times_throttled = 0;
+    if (host.value("starved", false)) {
+      r.self.other_programs_cores = r.self.run_queue_cores = 1.5;
+      r.self.sharing = {2, 0.5, r.window_s()};
+    }
+    if (r.window_ns <= 0) return;
+    run::hiccup_count meter(from_ns(window_.start_ns), 1ms, window_);
+    auto stall = stalls_.begin();
+    while (to_ns(meter.next()) < window_.end_ns) {
+      time_point woke = meter.next();
+      for (; stall != stalls_.end() && stall->first <= woke; ++stall)
+        woke = std::max(woke, stall->second);
+      meter.awake(woke, 0);
+    }
+    r.hiccup = meter.seen().by_beat;
+    r.late_wakes = meter.seen().by_wake;
+  }
+
+  void stall(time_point from, time_point until) {
+    stalls_.emplace(from, until);
+    time_.stall_host(from, until);
+  }
+
+  // Short stalls at random times, for as long as the measurement lasts.
+  void add_hiccup() {
+    const json& host = world_.at("host");
+    if (!host.contains("every") || to_ns(time_.now()) >= window_.end_ns) return;
+    const auto part_of = [this](const json& mean) {
+      return std::chrono::duration_cast<duration>(2 * random_.uniform01() * seconds_in(mean));
+    };
+    const time_point from = time_.now() + part_of(host.at("every"));
+    stall(from, from + part_of(host.at("length")));
+    time_.at(from, [this] { add_hiccup(); });
+  }
+
   void start_trouble() {
     const time_point start = from_ns(window_.start_ns);
     server_.window_began(start);
-    for (const json& stall : world_.at("stalls")) {
-      time_.stall_host(start + seconds_in(stall.at(0)), start + seconds_in(stall.at(1)));
+    for (const json& span : world_.at("stalls")) {
+      stall(start + seconds_in(span.at(0)), start + seconds_in(span.at(1)));
     }
+    add_hiccup();
   }
 
   void save_record() const {
@@ -111,6 +153,8 @@ class simulated_run {
   const run::worker_setup roles_;
   simulated_pool pool_;
   model_faults faults_;
+  stats::random_source random_;
+  std::multimap<time_point, time_point> stalls_;
 };
 
 class simulated_machine final : public cli::machine {

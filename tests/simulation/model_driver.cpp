@@ -69,7 +69,7 @@ class model_driver final : public driver {
     co_return description{};
   }
   task<void> wipe(loop&, time_point) override { co_return; }
-  task<server_counters> counters(loop&, time_point) override { co_return server_counters{}; }
+  task<server_counters> counters(loop&, time_point) override { co_return server_.counters(); }
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point) override {
     const std::uint32_t first_client = who.number * clients_;
     // The probes do not use the link of any participant.

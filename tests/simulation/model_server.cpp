@@ -14,6 +14,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       quota_(settings.at("quota")),
       shards_(settings.value("shards", 1)),
       fails_over_without_gap_(settings.value("fails_over_without_gap", false)),
+      work_(settings.value("work", json::array())),
       defect_(settings.at("defect")),
       defect_kind_(defect_.is_null() ? "" : defect_.at("kind")),
       random_(seed, 1),
@@ -30,10 +31,40 @@ call& model_server::send(call next) {
   } else {
     travel(c, [this, &c] {
       busy_until_ = std::max(busy_until_, time_.now()) + service_;
-      time_.at(busy_until_, [this, &c] { execute(c); });
+      time_.at(after_work(busy_until_), [this, &c] { execute(c); });
     });
   }
   return c;
+}
+
+// Work with a period stalls the server. Other work is a step of every request.
+time_point model_server::after_work(time_point at) {
+  ++requests_;
+  for (const json& work : work_) {
+    const duration length = seconds_in(work.at("length"));
+    if (work.at("delays") == false) continue;
+    const duration done =
+        work.contains("every") ? at.time_since_epoch() % seconds_in(work.at("every")) : duration{};
+    at += std::max(duration{}, length - done);
+  }
+  return at;
+}
+
+server_counters model_server::counters() const {
+  server_counters all;
+  for (const json& work : work_) {
+    if (work.at("name").is_null()) continue;
+    const bool stalls = work.contains("every");
+    report_work(
+        all, {.kind = stalls ? work_kind::other_clients : work_kind::log_sync,
+              .effect = stalls ? work_effect::stalls_server : work_effect::delays_writes,
+              .name = work.at("name"),
+              .events = stalls ? static_cast<std::uint64_t>(time_.now().time_since_epoch() /
+                                                            seconds_in(work.at("every")))
+                               : requests_,
+              .each_us = static_cast<std::uint64_t>(seconds_in(work.at("length")).count() / 1000)});
+  }
+  return all;
 }
 
 bool model_server::link_is(const call& c, link_mode mode) {

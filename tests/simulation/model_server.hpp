@@ -12,6 +12,7 @@
 
 #include "harness/driver.hpp"
 #include "harness/faults/link_mode.hpp"
+#include "harness/server_work.hpp"
 #include "harness/stats/random.hpp"
 #include "tests/simulation/scheduler.hpp"
 
@@ -54,6 +55,7 @@ class model_server {
   void lose_data();
   bool fails_over_without_gap() const { return fails_over_without_gap_; }
 
+  server_counters counters() const;
   json record() const;
 
  private:
@@ -75,6 +77,7 @@ class model_server {
   void reply(call& c, outcome<nothing> how);
   static void finish(call& c, outcome<nothing> how);
   bool strikes(std::string_view kind, call& c);
+  time_point after_work(time_point at);
   bool exceeds_quota();
   void execute(call& c);
   void acquire(call& c);
@@ -90,6 +93,7 @@ class model_server {
   const double quota_;          // acquires per second; 0: none
   const std::uint32_t shards_;  // a fault of the server hits only the first
   const bool fails_over_without_gap_;
+  const json work_;
   const json defect_;
   const std::string defect_kind_;
   stats::random_source random_;
@@ -98,6 +102,7 @@ class model_server {
   time_point busy_until_{};
   time_point quota_used_until_{};
   std::uint64_t grants_ = 0;
+  std::uint64_t requests_ = 0;
   std::deque<call> calls_;
   std::map<std::uint32_t, lock_state> locks_;
   std::map<std::uint32_t, link_state> links_;

@@ -3,10 +3,12 @@
 import argparse
 import contextlib
 import dataclasses
+import itertools
 import json
 import multiprocessing
 import os
 import pty
+import random
 import re
 import subprocess
 import sys
@@ -17,8 +19,14 @@ from pathlib import Path
 
 import command_oracle
 import generator
+import noisy_hosts
+import planted_causes
 from finding_oracle import EITHER, MUST
 from record import Record
+
+# These compare several commands with each other, and need no record of the calls.
+EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play_gate,
+               "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause}
 
 
 def run_in_terminal(command, **options):
@@ -59,8 +67,24 @@ class Played:
         return next((json.loads(file.read_text()) for file in self.out.rglob(name)), None)
 
 
+def play_experiment(program, name, keep, seed):
+    numbers = itertools.count()
+    with tempfile.TemporaryDirectory(prefix="lockmark-simulation-") as scratch:
+        def play_case(case):
+            folder = Path(keep or scratch) / f"{name}-{seed}" / str(next(numbers))
+            played = Played(program, case, folder)
+            if keep:
+                print(case, played.text, sep="\n")
+            return played
+
+        problems, seen = EXPERIMENTS[name](random.Random(f"{name} {seed}"), seed, play_case)
+    return problems, Counter(seen)
+
+
 def play(program, command, keep, seed):
     """Returns the seed's problems, and counts of what the oracle expected."""
+    if command in EXPERIMENTS:
+        return play_experiment(program, command, keep, seed)
     case = generator.case_of(command, seed)
     with tempfile.TemporaryDirectory(prefix="lockmark-simulation-") as scratch:
         folder = Path(keep or scratch) / f"{command}-{seed}"
@@ -96,7 +120,7 @@ def play_seeds(program, command, seeds, jobs=1, keep=None):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the path of simulated_lockmark")
-    parser.add_argument("command", choices=generator.COMMANDS)
+    parser.add_argument("command", choices=[*generator.COMMANDS, *EXPERIMENTS])
     parser.add_argument("seed", type=int)
     parser.add_argument("--count", type=int, default=1, help="number of consecutive seeds")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())

@@ -8,6 +8,7 @@ end_to_end_test(power_test
 python_test(known_systems_test known_systems_test.py Quick LABELS server LONG)
 end_to_end_test(probe_server_test SOURCES probe_server_test.cpp USES lm_cli LABELS server LONG)
 python_test(known_causes_test known_causes_test.py Quick LABELS server LONG)
+python_test(server_causes_test server_causes_test.py Quick LABELS server LONG)
 python_test(workloads_test workloads_test.py Quick LABELS server LONG)
 python_test(observed_times_test observed_times_test.py Quick LABELS server LONG)
 python_test(observed_times_extended_test observed_times_test.py Extended LABELS extended LONG)

@@ -94,8 +94,8 @@ TEST_F(validity_cli, a_fixed_number_of_clients_that_is_too_small_is_named_before
 TEST_F(validity_cli, an_upper_limit_passes_on_a_noisy_host) {
   const ended e = with_a_stall("p99<900ms");
   EXPECT_EQ(e.status, 0) << e.out << e.err;
-  EXPECT_EQ(result()["verdict"]["only_noise"], true);
-  EXPECT_THAT(e.out, HasSubstr("PASSED: every limit was met although the host was noisy"));
+  EXPECT_GT(result()["verdict"]["noise"]["stalls_ns"], 100'000'000);
+  EXPECT_THAT(e.out, HasSubstr("PASSED: every limit was met"));
   EXPECT_THAT(junit(), Not(HasSubstr("<error")));
 }
 

@@ -161,6 +161,7 @@ std::vector<violation> check_code(std::string_view path, std::string_view text) 
   check_clocks(path, code, found);
   check_process_starts(path, code, found);
   check_conditions(path, code, found);
+  std::ranges::move(check_findings(path, text), std::back_inserter(found));
   std::ranges::move(check_verdicts(path, text), std::back_inserter(found));
   return found;
 }

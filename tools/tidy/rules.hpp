@@ -37,6 +37,9 @@ std::vector<violation> check_includes(std::string_view path, std::string_view te
 // Code that decides a color, a JUnit outcome or an exit status by itself; part of check_code.
 std::vector<violation> check_verdicts(std::string_view path, std::string_view text);
 
+// Code that decides by a message's id or text, or by the bottleneck; part of check_code.
+std::vector<violation> check_findings(std::string_view path, std::string_view text);
+
 // A client library stays inside its driver: only that folder may include these headers.
 struct client_library {
   std::string_view headers;  // the prefix of their names

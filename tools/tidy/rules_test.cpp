@@ -305,5 +305,20 @@ TEST(verdicts, are_decided_in_one_place) {
   EXPECT_TRUE(check_verdicts("harness/report/verdict_view.cpp", "return tone::good;").empty());
 }
 
+TEST(findings, are_not_told_apart_by_id_or_text_and_no_verdict_reads_the_bottleneck) {
+  for (const char* line :
+       {R"(if (m.id == "steal"))", R"x(reason.at("id") != "dropped")x",
+        R"x(reason_id.starts_with("busy_"))x", R"(count(all, "starved", &message::id))",
+        R"x(flaw.starts_with("INVALID"))x", R"x(why.find(" file"))x",
+        R"x(string_view(e.what()).find("fewer"))x", "if (r.bottleneck) return;",
+        R"x(at("/verdict/bottleneck/kind"))x"}) {
+    EXPECT_EQ(check_findings("harness/verdict/ledger.cpp", line).size(), 1U) << line;
+  }
+  for (const char* line : {"m.is(finding_type::steal)", R"x(options.find("server"))x",
+                           R"(return {"bottleneck_pool", {}};)"}) {
+    EXPECT_TRUE(check_findings("harness/verdict/ledger.cpp", line).empty()) << line;
+  }
+}
+
 }  // namespace
 }  // namespace lockmark::tidy

@@ -76,7 +76,9 @@ task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
   if (!in.is_spoiled) {
     notes->events.calls.at(started.index) = c.record;
     if (c.record.reached_library) {
-      notes->log.add(who.name, event_kind::call, call_text(c, c.record.ended));
+      const bool is_refusal = c.record.what == operation::acquire && c.ending &&
+                              c.ending->refused() && !c.details.cancelled;
+      notes->log.add(who.name, event_kind::call, call_text(c, c.record.ended), is_refusal);
     }
   }
   --in.calls_in_progress;

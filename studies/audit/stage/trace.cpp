@@ -72,9 +72,8 @@ std::vector<trace_event> without_parallel_polling(const std::vector<trace_event>
   std::vector<trace_event> merged;
   std::size_t news = 0;  // the events before this place are final
   for (const trace_event& e : events) {
-    const bool is_refusal = e.text.starts_with("acquire returned: refused");
     const bool is_news =
-        e.kind == event_kind::intervention || (e.kind == event_kind::call && !is_refusal);
+        e.kind == event_kind::intervention || (e.kind == event_kind::call && !e.is_refusal);
     if (is_news || !count_as_repeat(merged, news, e)) merged.push_back(e);
     if (is_news) news = merged.size();
   }
@@ -95,9 +94,10 @@ std::string trace::cleaned(std::string text) const {
   return with_short_ids(without_logins(without_secrets(text, secrets_)));
 }
 
-void trace::add(const std::string& who, event_kind kind, const std::string& text) {
+void trace::add(const std::string& who, event_kind kind, const std::string& text, bool is_refusal) {
   if (events_.size() >= max_trace_events) return;
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
+  events_.back().is_refusal = is_refusal;
 }
 
 void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message,

@@ -27,6 +27,7 @@ struct trace_event {
   std::uint32_t repeats = 1;  // of a polling loop
   std::string request_name{};
   bool is_proof = false;  // a shortened trace must keep it
+  bool is_refusal = false;  // of an acquire, which a polling client repeats
 };
 
 class trace {
@@ -34,7 +35,8 @@ class trace {
   // `noise` and `secrets` are removed from the text of every event.
   trace(loop& l, std::vector<std::string> noise, std::vector<std::string> secrets);
 
-  void add(const std::string& who, event_kind kind, const std::string& text);
+  void add(const std::string& who, event_kind kind, const std::string& text,
+           bool is_refusal = false);
   // Requests for different keys are never merged.
   void add(const std::string& who, std::uint64_t connection, const wire_message& message,
            std::uint32_t key = 0);

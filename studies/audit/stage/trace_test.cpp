@@ -43,7 +43,7 @@ TEST_F(traces, merge_clients_that_poll_side_by_side) {
   std::minstd_rand random(1);
   for (int n = 0; n < 2000; ++n) {
     log.add({static_cast<char>('A' + random() % 5)}, event_kind::call,
-            "acquire returned: refused (busy)");
+            "acquire returned: refused (busy)", true);
   }
   log.add("B", event_kind::call, "acquire returned: granted");
   EXPECT_LT(log.events().size(), 20U);

@@ -215,14 +215,13 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
           fmt::format("The load generator or its host may have limited the search to {}.", at));
       break;
     case limit_cause::unknown:
-    case limit_cause::server: say(true, fmt::format("The server's limit is {}.", at)); break;
+    case limit_cause::server:
+      say(d.wanted_per_s > full.starved_gain * limit.high,
+          fmt::format("The server's limit is {}.", at));
+      break;
   }
   if (cause == limit_cause::server || cause == limit_cause::external_client) {
     a.reason = followed_by(a.reason, process_test_text(full));
-  }
-  if (a.is == verdict::unknown && cause == limit_cause::key) {
-    a.reason += " The load generator or its host disturbed the search, so the limit may be higher.";
-    a.fix = quieter_host;
   }
   return a;
 }
@@ -238,7 +237,7 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
   const bool was_saturated =
       (full.server_was_saturated && full.limit == run::resource::server) ||
       (full.has_shown(process_test::result::server_limits) && most_clients_queued);
-  if (!was_saturated || d.wanted_per_s < far_too_low * full.per_s.value) {
+  if (!was_saturated || d.wanted_per_s < far_too_low * full.starved_gain * full.per_s.value) {
     return std::nullopt;
   }
   return answer{verdict::no, "server",
@@ -249,6 +248,13 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
                                         "Divide the keys among several independent servers. To "
                                         "find their number, measure on a quieter machine or with a "
                                         "longer --budget.")};
+}
+
+answer answer_on_busy_host() {
+  return {
+      verdict::unknown, "load_generator",
+      "The load generator or its host held the search back, so it did not find the lock's limit.",
+      quieter_host};
 }
 
 answer answer_from_search(const findings& f, const deployment& d) {
@@ -264,6 +270,7 @@ answer answer_from_search(const findings& f, const deployment& d) {
   const std::optional<rate_interval> limit = f.search.limit();
   if (limit && d.wanted_per_s > limit->high) {
     answer a = answer_above_limit(f, d, *limit);
+    if (a.is == verdict::unknown && f.search.had_busy_host()) return answer_on_busy_host();
     if (unconfirmed && !d.servers) {
       a.fix = followed_by(a.fix, fmt::format("No rate was confirmed, so the plan is incomplete. {}",
                                              a.fix == unconfirmed->fix ? "" : unconfirmed->fix));
@@ -283,6 +290,7 @@ answer answer_from_search(const findings& f, const deployment& d) {
                         per_second_text(*confirmed)),
             "Use a longer --budget."};
   }
+  if (f.search.had_busy_host()) return answer_on_busy_host();
   if (limit->high > 3 * limit->low || limit->estimate > 3 * *confirmed) {
     return {verdict::unknown, "margin",
             fmt::format("The steps disagreed, so only {} was confirmed. The limit is {}.",
@@ -364,6 +372,12 @@ std::optional<answer> answer_to(const findings& f) {
   }
   const deployment d = size_deployment(f, *f.wanted_per_s);
   if (auto by_keys = answer_from_keys(f, d)) return by_keys;
+  if (f.rate_limit_per_s && operating_share * d.wanted_per_s > *f.rate_limit_per_s) {
+    return answer{verdict::no, "server",
+                  fmt::format("The server or the client refuses free keys above about {}.",
+                              per_second_text(*f.rate_limit_per_s)),
+                  "Raise its rate limit, or divide the keys among several independent servers."};
+  }
   answer searched = answer_from_search(f, d);
   if (searched.is == verdict::yes) return searched;
   if (auto too_early = answer_from_warm_up(f.search)) return too_early;

@@ -194,7 +194,8 @@ void study::find_rate() {
   job.clients = job_.clients;
   // A part of a trace says little about its rate, so a trace is checked by a replay instead.
   const search_limits limits{.budget_s = choose_search_time(),
-                             .ceiling_per_s = key_ceiling_per_s(found_),
+                             .ceiling_per_s = std::min(key_ceiling_per_s(found_),
+                                                       found_.rate_limit_per_s.value_or(HUGE_VAL)),
                              .wanted_per_s = found_.trace ? 0 : found_.wanted_per_s.value_or(0)};
   left_after_calibration_s_ = left_s();
   search(

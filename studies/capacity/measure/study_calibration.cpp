@@ -83,6 +83,18 @@ void measure_patience(findings& f, const observation& crowded, const observation
   if (f.hottest_period) f.hottest_period->demand.patience_s = f.demand.patience_s;
 }
 
+// A rate limiter refills between the steps of a search, so short steps pass above its rate. Under a
+// steady load, it refuses more the more it is asked, and grants the same rate to different loads.
+std::optional<double> rate_limit_of(const observation& lone, const observation& apart,
+                                    const observation& crowded) {
+  constexpr double far_fewer = 0.7;
+  constexpr double alike = 1.3;
+  const auto [least, most] =
+      std::minmax({apart.granted_per_s, std::max(lone.granted_per_s, crowded.granted_per_s)});
+  const bool refuses_load = apart.granted_share_of_tries < far_fewer * lone.granted_share_of_tries;
+  return refuses_load && most < alike * least ? std::optional(most) : std::nullopt;
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.limit == run::resource::clients || o.limit == run::resource::server;
 }
@@ -245,6 +257,7 @@ bool study::measure_basics() {
   found_.lone_wait_s = wait.value;
   crowded_ = saturate(job_, {}, found_.search.saturated);
   measure_patience(found_, crowded_, apart_);
+  found_.rate_limit_per_s = rate_limit_of(alone, apart_, crowded_);
   if (!crowded_.transfer.empty()) {
     found_.least_handoff_s = least_handoff_s(crowded_, alone, wait.value);
   }

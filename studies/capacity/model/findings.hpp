@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/noise_thresholds.hpp"
 #include "harness/trace/summary.hpp"
 #include "studies/capacity/model/decline.hpp"
 #include "studies/capacity/model/instability.hpp"
@@ -168,6 +169,10 @@ struct search_findings {
   }
   bool ended_as(search_ending ending) const { return conclusion && conclusion->ending == ending; }
   bool blames_host() const { return conclusion && conclusion->blames_host; }
+  // The steps that failed then give no upper bound on the limit.
+  bool had_busy_host() const {
+    return blames_host() || saturated.starved_gain > noise::reserved_tps_gain;
+  }
 };
 
 // The study stopped before it was complete.
@@ -194,6 +199,7 @@ struct findings {
   double lone_wait_s = 0;
   // A key stays blocked for at least this long between two holds, however many clients wait.
   double least_handoff_s = 0;
+  std::optional<double> rate_limit_per_s;  // above this rate, the server refuses free keys
   std::optional<basics> base;
   std::optional<storage_growth> storage;  // in the run with the most grants
   search_findings search;  // of the job as it is

@@ -192,8 +192,9 @@ json stalls_json(const std::optional<stall_pattern>& s) {
 
 // The first search has these fields at the top level of the study.
 void add_search(const findings& r, const search_findings& search, json& j) {
-  const std::optional<figure> rate = confirmed_figure(search);
-  const std::optional<rate_interval> limit = search.limit();
+  std::optional<figure> rate = confirmed_figure(search);
+  const std::optional<rate_interval> limit = search.had_busy_host() ? std::nullopt : search.limit();
+  if (rate && search.had_busy_host()) rate->high = HUGE_VAL;
   const limit_cause cause = cause_of(r, search);
   j["keys"] = search.keys;
   j["highest_rate_per_s"] = rate ? figure_json(*rate) : json();
@@ -204,8 +205,8 @@ void add_search(const findings& r, const search_findings& search, json& j) {
   j["clients"] = search.saturated.clients;
   j["bottleneck"] = search.saturated.advice;
   j["process_test"] = process_test_json(search.saturated);
-  j["nothing_failed"] = rate && !limit;
-  j["limited_by_harness"] = search.blames_host();
+  j["nothing_failed"] = rate && !search.limit();
+  j["limited_by_harness"] = search.had_busy_host();
   j["generator_saturated"] = cause == limit_cause::load_generator &&
                              search.saturated.limit == run::resource::load_generator;
   j["probes"] = json::array();

@@ -28,7 +28,8 @@ bool was_warming_up(const json& study) {
 std::string limit_sentence(const json& study, bool is_brief) {
   const bool is_artifact = look(study, {"answer", "cause"}) == "failures" ||
                            look(study, {"unconfirmed", "cause"}) == "failures";
-  if (was_warming_up(study) || is_artifact) return "";
+  if (was_warming_up(study) || is_artifact || is_true(look(study, {"limited_by_harness"})))
+    return "";
   const json& limit = look(study, {"limit_per_s"});
   const json& interval = limit.is_object() ? limit : look(study, {"highest_rate_per_s"});
   const std::string range = low_to_high(interval, as_rate_with_unit);
@@ -70,8 +71,8 @@ std::vector<std::string> confirmed_sentences(const json& study, bool is_brief) {
   lines.push_back(budget_sentence(at("conclusion")));
   if (is_true(at("limited_by_harness"))) {
     lines.emplace_back(
-        "The load generator started attempts late, so the lock may sustain a higher rate. Add "
-        "cores or use --agents.");
+        "The load generator lacked CPU time, so the lock may sustain a higher rate. Add cores or "
+        "use --agents.");
   } else if (is_true(at("generator_saturated")) && !verdict_of(study).empty()) {
     lines.emplace_back("The load generator was saturated, so the lock's own limit may be higher.");
   } else if (const std::string bottleneck = text_at(study, "bottleneck");

@@ -42,6 +42,7 @@ struct observation {
   stats::histogram renewal;
   double commands_per_grant = 0;  // 0: unknown
   double tries_per_grant = 1;
+  double granted_share_of_tries = 1;
   bool server_was_saturated = false;  // by the server's own counters
   bool lacked_cores = false;          // more processes would have found no idle core
   bool valid = false;                 // false: partly distorted by the harness

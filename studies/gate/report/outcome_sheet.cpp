@@ -60,6 +60,12 @@ bool compared_no_timing(const conclusion& c) {
   return skipped_timings(c) || std::ranges::all_of(c.metrics, is_count);
 }
 
+// Empty for a note that only describes the method.
+std::string brief_form(const outcome& o, const std::string& note) {
+  const auto shorter = o.found.brief_notes.find(note);
+  return shorter == o.found.brief_notes.end() ? note : shorter->second;
+}
+
 // A reason may quote all the warnings of a run.
 std::string within_four_lines(const std::string& text) {
   constexpr std::size_t most_columns = 260;
@@ -79,10 +85,7 @@ void add_brief_remarks(const outcome& o, const std::string& cause, report::sheet
     return std::ranges::any_of(o.found.metrics, is_its_reason);
   });
   for (const std::vector<std::string>& notes : {shown_notes(o, to.verdict), o.changes}) {
-    for (const std::string& note : notes) {
-      const auto shorter = o.found.brief_notes.find(note);
-      remarks.push_back(shorter == o.found.brief_notes.end() ? note : shorter->second);
-    }
+    for (const std::string& note : notes) remarks.push_back(brief_form(o, note));
   }
   std::erase(remarks, "");
   std::erase(remarks, cause);
@@ -136,7 +139,7 @@ void add_full_conclusion(const outcome& o, report::sheet& to) {
   for (const std::string& change : o.changes) add("what changed: " + change);
   if (compared_no_timing(o.found)) add("timings were not compared");
   for (const std::string& note : shown_notes(o, to.verdict)) {
-    if (!is_about_method(note)) add("note: " + without_flaws(note));
+    if (!brief_form(o, note).empty()) add("note: " + brief_form(o, note));
   }
 }
 
@@ -157,7 +160,7 @@ void add_statistics(const outcome& o, report::sheet& to) {
                            control_text(o)),
                text_role::line});
   for (const std::string& note : o.found.notes) {
-    if (is_about_method(note) || without_flaws(note) != note) section.add({note, text_role::line});
+    if (brief_form(o, note) != note) section.add({note, text_role::line});
   }
   section.add_all(origin_lines(o), text_role::line);
 }

@@ -1,0 +1,108 @@
+"""Healthy systems, and clear questions, on hosts with noise.
+
+A host stalls for about `length` seconds, about once in `every`. It also reports its CPU `steal`, and
+whether it is `starved`. The same case on a quiet host gives the true values.
+"""
+import dataclasses
+
+import generator
+from command_oracle import check_capacity, check_gate
+from generator import LOCK, TARGET, Case, draw_lock
+
+
+def draw_mild_host(draw):
+    """Stalls take up to 1.5 % of the time, as on an idle virtual machine."""
+    return {"every": draw.choice([0.2, 0.5, 2]), "length": draw.choice([0.0003, 0.001, 0.003]),
+            "steal": draw.choice([0, 0, 0.01, 0.03, 0.07])}
+
+
+def draw_busy_host(draw):
+    length = draw.choice([0.002, 0.02, 0.2])
+    return {"every": length * draw.choice([2, 5, 20]), "length": length,
+            "starved": draw.random() < 0.2}
+
+
+def run_case(seed, job, lock, host):
+    job = {"wait": "10s", "warmup": "0s", "seed": seed, "stop": {"duration": "8s"}, **job}
+    return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock},
+                host=host, records=False)
+
+
+def draw_healthy_job(draw, lock):
+    arrivals = {"instances": 2, "clients": 16, "loop": draw.choice(["open", "poisson"])}
+    load, keys, hold = draw.choice([
+        ({"instances": 1, "clients": 1}, "one", "1ms"),
+        ({"instances": 2, "clients": 2}, "own", draw.choice(["5ms", "50ms", "2s"])),
+        ({"instances": 2, "clients": 3, "think": "exponential(20ms)"}, "one", "5ms"),
+        ({"instances": 2, "clients": 8, "think": "exponential(200ms)"}, "uniform(50)", "10ms"),
+        ({**arrivals, "rate": "200/s"}, draw.choice(["uniform(100000)", "unique"]), "2ms"),
+        ({**arrivals, "rate": "80/s"}, "zipf(1000, 0.8)", "5ms")])
+    if keys == "one" and lock["order"] == "lifo":
+        lock["order"] = "fifo"  # otherwise some clients starve
+    return {"load": load, "keys": keys, "hold": hold}
+
+
+def check_ranges(noisy, quiet):
+    """A value is either marked or close to the true one, and its range includes the true one."""
+    noise = noisy["verdict"]["noise"]
+    by_chance = 1.03 + 2 / quiet["samples"] ** 0.5
+    if noisy["tps"] * by_chance * (noise["tps_gain"] if noise["marks_tps"] else 1) < quiet["tps"]:
+        yield f"range: TPS {noisy['tps']:.1f} x {noise['tps_gain']:.2f}, but {quiet['tps']:.1f}"
+    best = {entry["q"]: entry["value_ns"] for entry in noise["best_latencies"]}
+    for seen, true in zip(*(run["quantiles"]["response"]["quantiles"] for run in (noisy, quiet)),
+                          strict=True):
+        if seen["q"] > 0.99 or not all(isinstance(x, int) for x in (seen["low_ns"], true["high_ns"])):
+            continue
+        is_marked = seen["q"] >= (noise["marks_from_quantile"] or 2)
+        lowest = min(seen["low_ns"], best[seen["q"]]) if is_marked else seen["low_ns"]
+        if lowest > 1.15 * true["high_ns"] + 250_000:
+            yield f"range: q{seen['q']} is at least {lowest} ns, but {true['high_ns']} at most"
+
+
+def play_run(draw, seed, play):
+    """Even seeds have a mild host."""
+    lock = draw_lock(draw)
+    host = draw_busy_host(draw) if seed % 2 else draw_mild_host(draw)
+    case = run_case(seed, draw_healthy_job(draw, lock), lock, host)
+    noisy = play(case).saved("run.json")
+    quiet = play(dataclasses.replace(case, host={})).saved("run.json")
+    problems = list(check_ranges(noisy, quiet)) if noisy["verdict"]["valid"] else []
+    grade, headline = noisy["conclusion"]["grade"], noisy["conclusion"]["headline"]
+    if quiet["conclusion"]["grade"] != "pass" or quiet["verdict"]["bound"]:
+        problems.append(f"quiet: {quiet['conclusion']['headline']} {quiet['verdict']['reasons']}")
+    if grade == "fail" or (grade == "pass" and host.get("starved")):
+        problems.append(f"grade: {headline} on {host}")
+    if noisy["verdict"]["noise"]["source"] == "load_generator":
+        problems.append(f"source: lockmark is blamed for {host}")
+    kinds = [run["verdict"]["bottleneck"] and run["verdict"]["bottleneck"]["kind"]
+             for run in (noisy, quiet)]
+    if kinds[0] in ("server", "unknown", "outage") and kinds[0] != kinds[1]:
+        problems.append(f"cause: {noisy['verdict']['bottleneck']['text']}")
+    return problems, [] if seed % 2 else ["mild", "plain" if grade == "pass" else headline]
+
+
+def play_gate(draw, seed, play):
+    """Some gates compare every metric of a job in which clients seldom meet."""
+    case = dataclasses.replace(generator.gate_case(draw, seed), host=draw_mild_host(draw))
+    if seed % 8 < 2:
+        at = case.arguments.index("--metrics")
+        del case.arguments[at:at + 2]
+        case.job.update(load={"instances": 2, "clients": 4}, keys="uniform(300)", hold="5ms")
+    played = play(case)
+    if played.status == 3:
+        return [], ["asked", played.conclusion["headline"]]
+    return list(check_gate(played)), ["asked", "answered"]
+
+
+def play_capacity(draw, seed, play):
+    """Odd seeds ask a server that refuses requests above a rate."""
+    case = dataclasses.replace(generator.capacity_case(draw, 0), seed=seed, host=draw_mild_host(draw))
+    if seed % 2:
+        quota = draw.choice([40, 120, 400])
+        case.locks[LOCK].update(service=0.00002, quota=quota, rtt=draw.choice([0.002, 0.02]))
+        case.limit = ("want", round(quota * draw.choice([0.4, 1.7, 1.7, 4])))
+        case.arguments[case.arguments.index("--want") + 1] = f"{case.limit[1]}/s"
+    played = play(case)
+    if played.status == 3:
+        return [], ["asked", f"{seed}: {played.conclusion['headline']}"]
+    return list(check_capacity(played)), ["asked", "answered"]
