@@ -7,7 +7,7 @@
 //   {{share a.b}}      "99.98 %"                           -
 //   {{time a.b}}       from nanoseconds: "1.2 ms"          -
 //   {{own_time a.b}}   the same; with `bound`, "<= 1.2 ms" -
-//   {{own_median a.b}} the same with `median_bound`        -
+//   {{own_median a.b}} the same for a median               -
 //   {{own_quantile a.b}}  one of these two, by `q`         -
 //   {{ms a.b}}         from nanoseconds, three decimals    -
 //   {{s a.b}}          from nanoseconds, one decimal       0.0

@@ -16,7 +16,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   const waits::split slowest = r.found.waits.slowest();
   const auto p99_ns = static_cast<double>(r.self.reported_p99_ns);
   const double usual_ns =
-      std::max(slow_tail_ns, slow_tail_factor * static_cast<double>(r.self.reported_p50_ns));
+      std::max(slow_tail_ns, slow_tail_factor / 2 * static_cast<double>(r.self.reported_p50_ns));
   if (p99_ns < usual_ns || slowest.attempts <= 1 || has_harmful_faults(r.job)) return std::nullopt;
   const auto stall = find_server_stall(r, analysis);
   const bool fits_stall =

@@ -118,7 +118,7 @@ std::optional<cause> find_logged_errors(const result& r) {
 std::optional<cause> find_refusals(const result& r) {
   const waits::profile& profile = r.found.waits;
   const bool is_otherwise_healthy = r.totals.errors.total() == 0 && !has_harmful_faults(r.job) &&
-                                    r.progress.state() == progress_state::ok && !r.progress.leaks();
+                                    !r.progress.stuck() && !r.progress.leaks();
   const auto tries = static_cast<double>(r.totals.counts[counter::tries]);
   if (!is_otherwise_healthy || tries <= 0 || r.job.has_steps() || profile.all().attempts <= 0)
     return std::nullopt;

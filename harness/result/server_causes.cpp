@@ -184,6 +184,14 @@ std::vector<message> server_costs(const result& r) {
                      {fmt::format("{:.1f}", *items), r.server_did.item_unit,
                       fmt::to_string(r.server_did.items)}});
   }
+  const bool has_slow_calls =
+      std::ranges::count(r.account.named, cause_kind::slow_acquire, &cause::kind) > 0;
+  const bool syncs_unseen =
+      std::ranges::count(r.server_is, description::value_type{"server.durability", "each change"}) >
+          0 &&
+      std::ranges::count(r.server_did.work, work_kind::log_sync, &server_work::kind) == 0;
+  if (has_slow_calls && syncs_unseen && r.job.rtt == duration{})
+    costs.push_back({"cost_unseen_sync", {}});
   return costs;
 }
 

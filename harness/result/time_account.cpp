@@ -169,7 +169,11 @@ class accountant {
     }
     if (cpu)
       return book(*cpu, sum_of(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
-    if (const auto stalled = waits_.stalled_calls()) book(*stalled, take_calls(stalled->ns));
+    if (const auto stalled = waits_.stalled_calls()) {
+      double known_ns = 0;
+      for (const cause& c : account_.causes) known_ns += c.kind == cause_kind::server ? c.ns : 0;
+      if (2 * known_ns < stalled->ns) book(*stalled, take_calls(stalled->ns - known_ns));
+    }
     if (!slow) return;
     if (queues_for_keys_) {
       slow->advice = {

@@ -15,6 +15,7 @@ constexpr duration live_every = 1s;
 constexpr duration server_every = 5s;
 constexpr duration server_within = 2s;
 constexpr duration sampled_call = 2ms;
+constexpr duration sampled_stall = 50ms;
 constexpr duration look_for_slow_calls_every = 250ms;
 
 }  // namespace
@@ -51,7 +52,8 @@ bool watch::has_slow_calls() const {
   const auto is_slow = [this](series s) {
     const stats::histogram& times = collector_.totals()[s];
     return !times.empty() &&
-           times.mean_ns() > static_cast<double>((sampled_call + setup_.job.rtt).count());
+           (times.mean_ns() > static_cast<double>((sampled_call + setup_.job.rtt).count()) ||
+            times.max_ns() > (sampled_stall + setup_.job.rtt).count());
   };
   return setup_.job.faults.empty() && (is_slow(series::service) || is_slow(series::release));
 }

@@ -163,8 +163,10 @@ TEST_F(participants_on_redis, a_short_sleep_is_none) {
   EXPECT_EQ(r.how, run::ending::complete) << r.why;
   EXPECT_EQ(r.violations(), 0u);
   // No fault of the job stopped it, so that its sleep is no gap of the lock.
-  EXPECT_GE(r.self.frozen.longest_ns, 200'000'000);
-  EXPECT_LT(r.found.longest_gap_ns, r.self.frozen.longest_ns + 2 * r.hiccup.max_ns());
+  ASSERT_FALSE(r.self.frozen.lengths_ns.empty());
+  const auto longest_ns = static_cast<std::int64_t>(std::ranges::max(r.self.frozen.lengths_ns));
+  EXPECT_GE(longest_ns, 200'000'000);
+  EXPECT_LT(r.found.longest_gap_ns, longest_ns + 2 * r.hiccup.max_ns());
 }
 
 // A participant that cannot reach its server ends the run before the load, with a sentence.

@@ -77,8 +77,7 @@ class Quick(Case):
 
     def check(self, servers, planted, pattern, *job):
         with planted:
-            self.assertRegex(said := self.measure(servers, *job), pattern)
-        print(said)
+            self.assertRegex(self.measure(servers, *job), pattern)
         self.assertNotRegex(self.measure(servers, *job, duration="1s"), pattern)
 
     def check_slow_disk(self, topology, *job):

@@ -57,7 +57,9 @@ void report_status(const variables& status, server_counters& to) {
                      .total_us = number_of(status, "wsrep_flow_control_paused_ns") / 1000});
   }
   if (status.contains("Innodb_history_list_length")) {
-    report_items(to, "unpurged transactions", number_of(status, "Innodb_history_list_length"));
+    constexpr std::uint64_t usual_lag = 2000;  // of a purge that keeps up
+    report_items(to, "unpurged transactions",
+                 std::max(usual_lag, number_of(status, "Innodb_history_list_length")));
   }
 }
 

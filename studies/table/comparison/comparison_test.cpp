@@ -84,7 +84,7 @@ TEST(overview, fits_110_columns_with_bounds_and_notes) {
 TEST(overview, says_nothing_about_a_caveat_that_no_column_has) {
   comparison c = two_locks();
   c.rows[1].bound = true;
-  c.rows[1].affected = {.throughput = false, .median = false, .tail = true};
+  c.rows[1].affected = {.throughput = false, .from_quantile = 0.9};
   c.rows[1].reasons = {message("hiccups", {"3", "1"})};
   EXPECT_THAT(sheet_terminal(sheet_of(c, language::english), 100),
               AllOf(Not(HasSubstr("<=")), Not(HasSubstr("stalls"))));
