@@ -30,8 +30,9 @@ double best_latency_ns(const stalls& host, const stats::attempts& all, double q)
     const double ns = std::min(last_ns, usual_wake_ns * std::pow(delay_step, step));
     if (const double undelayed = q - host.delayed_share(ns); undelayed > 0) {
       const auto value_ns = static_cast<double>(all.at_quantile(undelayed).value_ns);
-      const double stalls_met = 1 + (value_ns * host.rate(std::max(usual_wake_ns, ns / 2)));
-      best_ns = std::max(best_ns, value_ns - (stalls_met * (ns - usual_wake_ns)));
+      // A long attempt also meets its share of the shorter stalls.
+      const double others = host.time_share(usual_wake_ns) - host.time_share(ns);
+      best_ns = std::max(best_ns, (value_ns * (1 - others)) - (ns - usual_wake_ns));
     }
     if (ns >= last_ns) return best_ns;
   }

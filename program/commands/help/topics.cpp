@@ -50,11 +50,12 @@ With a polling lock, the key stays free until the next client retries. A lock th
 waiters needs one or two round trips. A lock with a queue serves waiters in order, which is fair.
 Without a queue, the client that just released the lock often acquires it again. That is fast, but
 it can starve the other clients. The fairness column shows this effect.)"},
-    topic{"bounds", "Results marked >= or <=: limited by the load generator",
+    topic{"bounds", "Results marked >= or <=: limited by lockmark or its machine",
           R"(
 If the load generator or its machine was the bottleneck, the lock's real performance is at least
 as good as the measurement. TPS is then printed as >= 12,000, and a time as <= 1.2 ms. A note
 below the table gives the reason, such as a busy load thread, too few cores or a host stall.
+A PASS gets a reservation only if the marked values could change a limit, a ranking or the answer.
 
 A lock with such a result may be faster than the locks listed above it. To get an exact result,
 give lockmark more cores or a dedicated machine. You can also use a contended job, in which the

@@ -58,8 +58,9 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "Calls failed or had an unknown outcome. Without an injected fault, a few are a reservation, "
      "and 5 % make the run INVALID. Limits can name errors and error_rate."},
     {about_validity, "INVALID,some INVALID,not ranked,无效",
-     "TPS and latency are unreliable because of host noise, errors or undelivered load. Violations "
-     "still count. Fix the reported cause and measure again. Exit status 3, unless noise is the "
+     "TPS and latency are unreliable because of lockmark's own delays, errors or undelivered load. "
+     "Violations still count. Fix the reported cause and measure again. Exit status 3, unless "
+     "noise is the "
      "only cause and a run meets all its limits."},
     {about_validity, "INCOMPLETE,server lost",
      "The run ended early, and its results cover only the time until then."},

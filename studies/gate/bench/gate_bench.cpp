@@ -36,7 +36,7 @@ void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
     const auto says_it = [&why](const std::string& text) { return text.find(why) != text.npos; };
     if (std::ranges::any_of(o.found.reasons, says_it)) continue;
     const verdicts::grade its_grade = verdicts::grade_of(found);
-    if (its_grade == verdicts::grade::qualified) {
+    if (its_grade == verdicts::grade::qualified || found.is_note()) {
       o.found.notes.push_back(verdicts::sentence_of(found));
     } else if (its_grade == v.is() && !v.is_green()) {
       o.found.reasons.push_back(verdicts::sentence_of(found));
