@@ -51,7 +51,7 @@ time_point model_server::after_work(time_point at) {
 }
 
 server_counters model_server::counters() const {
-  server_counters all;
+  server_counters all{{"cpu_us.model", requests_}};  // its service time is a throttle
   for (const json& work : work_) {
     if (work.at("name").is_null()) continue;
     const bool stalls = work.contains("every");

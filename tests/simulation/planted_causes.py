@@ -11,6 +11,7 @@ from generator import draw_lock, ms
 from noisy_hosts import draw_mild_host, run_case
 
 MANY_KEYS = "uniform(100000)"
+QUIET_HOST = {"every": 0.02, "length": 0.0002}
 
 
 def closed(clients, **more):
@@ -85,6 +86,18 @@ def rate_limit(draw, lock):
     return job, "^refusals", None
 
 
+def throttle(draw, lock):
+    lock["service"] = 0.002
+    load = draw.choice([{}, {"loop": "open", "rate": "400/s"}])
+    return {"load": closed(64, **load), "keys": "unique", "hold": "1ms"}, "^unknown: acquiring", None
+
+
+def short_stalls(draw, lock):
+    lock.update(rtt=0.0002)
+    lock["work"].append({"name": "EVAL", "length": 0.008, "every": 0.013, "delays": True})
+    return any_load(draw), "^the server stalled: EVAL", {}
+
+
 def two_causes(draw, lock):
     job, *_ = hot_key(draw, lock)
     lock["work"].append({"name": "the log sync", "length": 0.02, "delays": True})
@@ -100,7 +113,7 @@ def slow_tail(draw, lock):
 
 
 CAUSES = [hot_key, late_retry, few_clients, burst, thinking, slow_network, slow_step, server_stall,
-          rate_limit, two_causes, slow_tail]
+          rate_limit, throttle, short_stalls, two_causes, slow_tail]
 
 
 def named_causes(run):
@@ -113,7 +126,9 @@ def play_cause(draw, seed, play):
                           [{"name": "DECOY", "length": 0.3, "delays": False}]])
     lock = {**draw_lock(draw), "rtt": draw.choice([0.0004, 0.002]), "service": 0.00002, "work": list(decoys)}
     job, pattern, remedy = CAUSES[seed % len(CAUSES)](draw, lock)
-    host = draw.choice([{}, draw_mild_host(draw)])
+    host = draw.choice([{}, draw_mild_host(draw), dict(QUIET_HOST)])
+    if CAUSES[seed % len(CAUSES)] in (slow_step, burst) and draw.random() < 0.3:
+        host["starved"] = True
 
     def measure(its_job):
         case = run_case(seed, its_job, copy.deepcopy(lock), host)
@@ -125,6 +140,8 @@ def play_cause(draw, seed, play):
     before = measure(job)
     if not re.search(pattern, named_causes(before)) or "DECOY" in named_causes(before):
         return [f"cause: expected {pattern}, got {named_causes(before)}"], []
+    if host == QUIET_HOST and before["verdict"]["noise"]["changes_answer"]:
+        return [f"noise: a quiet host is blamed beside {named_causes(before)}"], []
     if remedy is None:
         return [], []
     lock["work"] = decoys
