@@ -112,6 +112,13 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_server_step",
              "the server: {} takes about {} of each call's {}",
              "服务器：{} 耗时约 {}，而每次调用共 {}"},
+    sentence{"bottleneck_server_steps",
+             "the server: {} takes about {}, and a call of {} waits for it several times",
+             "服务器：{} 耗时约 {}，而一次 {} 的调用要多次等待它"},
+    sentence{"bottleneck_some_client",
+             "the server stalled: {} from another client or from the lock's library took {} "
+             "each time, and {} % of all the time",
+             "服务器停顿：其他客户端或锁库的 {} 每次耗时 {}，共占 {} % 的时间"},
     sentence{"bottleneck_server_wait",
              "the server: {} took about {} % of the time in calls",
              "服务器：{} 约占调用时间的 {} %"},
@@ -134,16 +141,16 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_host_stalls",
              "this machine: it stalled the load generator. Measure on a quieter one",
              "本机：压测程序被停顿。请在更空闲的机器上测量"},
-    sentence{"bottleneck_stalled_calls",
-             "unknown: a call usually takes {}, but sometimes up to {}. The client, the network "
-             "or the server pauses, and the server reports no cause",
-             "未知：调用通常耗时 {}，但有时长达 {}。客户端、网络或服务器出现停顿，而服务"
-             "器未报告原因"},
     sentence{"bottleneck_refusals",
              "refusals: {} % of the tries were refused although no client of this run held "
              "their key. Look for a rate limit or a quota",
              "拒绝：{} % 的请求被拒绝，而本次运行中没有客户端持有其键。请检查速率限制或配"
              "额"},
+    sentence{"bottleneck_stalled_calls",
+             "unknown: a call usually takes {}, but sometimes up to {}. The client, the network "
+             "or the server pauses, and the statistics that lockmark could read show no cause",
+             "未知：调用通常耗时 {}，但有时长达 {}。客户端、网络或服务器出现停顿，而 l"
+             "ockmark 能读取的统计信息未显示原因"},
     sentence{"bottleneck_thinking",
              "none: nothing is saturated, and the clients think for {} % of their time",
              "无：没有资源饱和，客户端 {} % 的时间在思考"},

@@ -195,7 +195,10 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
   const std::optional<double> planned = planned_attempts(so_far, n);
   if (!planned) return false;
   const double allowed_late = ((1 - f.q) * *planned) + (5 * std::sqrt(f.q * (1 - f.q) * *planned));
-  const double low = 1 - (allowed_late / n);
+  // Attempts that the host delayed would leave the limit undecided.
+  const double delayed = noise::share_above(&so_far.totals[run::series::timer_lag],
+                                            std::max(noise::time_slice_ns, t.limit / 2));
+  const double low = 1 - (allowed_late / n) - (2 * noise::safety_factor * delayed);
   if (low <= 0) return false;
   const stats::quantile_ns value = all.at_quantile(low);
   return t.is_broken_by(static_cast<double>(value.value_ns)) || value.censored;

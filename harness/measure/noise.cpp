@@ -16,6 +16,18 @@ double longest_in(const stats::histogram* values) {
   return values == nullptr ? 0 : static_cast<double>(values->max_ns());
 }
 
+// The idle thread may wait for a core that a busy server has. The arrivals of an open loop show
+// whether such short waits reached the load.
+double late_wake_share(const stalls& host, double ns) {
+  constexpr std::int64_t fewest_arrivals = 200;
+  const double share = share_above(host.wake_delays, ns);
+  if (!host.utilization || longest_in(host.start_delays) == 0 ||
+      host.start_delays->count() < fewest_arrivals)
+    return share;
+  return std::min(share, (safety_factor * share_above(host.start_delays, ns)) +
+                             share_above(host.wake_delays, time_slice_ns));
+}
+
 // By this factor, the time in a queue shrinks if its service times shrink by `factor`.
 double queueing_factor(double factor, double utilization) {
   if (factor >= 1) return 1;
@@ -23,7 +35,9 @@ double queueing_factor(double factor, double utilization) {
   return factor * (1 - utilization) / (1 - (utilization * factor));
 }
 
-double best_latency_ns(const stalls& host, const stats::attempts& all, double q) {
+double best_latency_ns(stalls host, const stats::attempts& all, double q) {
+  // Slower attempts meet more stalls, but they cannot move this quantile.
+  host.attempt_ns = std::min(host.attempt_ns, 2 * static_cast<double>(all.at_quantile(q).value_ns));
   double best_ns = 0;
   const double last_ns = std::max(usual_wake_ns, host.longest_ns() * host.queue_factor());
   for (int step = 0;; ++step) {
@@ -81,7 +95,7 @@ double stalls::longest_ns() const {
 double stalls::time_share(double ns) const {
   double frozen_ns = 0;
   for (const double length_ns : freezes_ns) frozen_ns += std::max(0.0, length_ns - ns);
-  return std::max(share_above(wake_delays, ns), frozen_ns / std::max(1.0, workers * window_ns));
+  return std::max(late_wake_share(*this, ns), frozen_ns / std::max(1.0, workers * window_ns));
 }
 
 // A long stall leaves wake-ups with every delay up to its length, so the share of those in a range
@@ -91,7 +105,7 @@ double stalls::rate(double ns) const {
   const auto frozen =
       std::ranges::count_if(freezes_ns, [ns](double length) { return length > ns; });
   return std::max({1 / window_ns, static_cast<double>(frozen) / (workers * window_ns),
-                   (share_above(wake_delays, ns) - share_above(wake_delays, 2 * ns)) / ns});
+                   (late_wake_share(*this, ns) - late_wake_share(*this, 2 * ns)) / ns});
 }
 
 double stalls::queue_factor() const {

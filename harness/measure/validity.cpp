@@ -137,9 +137,11 @@ bool judge_noise(const self_measurement& m, const noise::evidence& seen, validit
                               m.timer_lag_p99_ns > 2 * m.hiccup_p999_ns &&
                               seen.stalls.time_share(static_cast<double>(m.timer_lag_p99_ns) / 2) <
                                   notable_stalled_share / 10;
+  const bool was_crowded = lost == 0 && m.frozen.share == 0 && fills_machine(m);
   const bool lacked_cpu = has_finding(limits, finding_type::generator_cpu);
   const bool is_stalled = v.range.changes_answer && !was_late_alone;
-  v.is_own_limit = !starved && (limits.empty() ? was_late_alone : lacked_cpu || !is_stalled);
+  v.is_own_limit =
+      !starved && (limits.empty() ? was_late_alone || was_crowded : lacked_cpu || !is_stalled);
   if (!starved && limits.empty()) return false;
   const double waiting = m.run_queue_cores.value_or(0);
   lost = limits.empty() ? lost + (waiting / (waiting + m.sharing.run_cores)) : 1;
@@ -175,7 +177,9 @@ void judge_open_loop(const self_measurement& m, validity& v) {
         {"too_few_begun",
          {fmt::format("{:.1f}", due_per_s), fmt::format("{:.1f}", m.offered_per_s)}});
   }
-  if (m.floor_rate_per_s && m.offered_per_s > most_of_floor * *m.floor_rate_per_s) {
+  // A floor below the rate that the run achieved was measured during a stall.
+  if (m.floor_rate_per_s && *m.floor_rate_per_s > most_of_floor * m.achieved_per_s &&
+      m.offered_per_s > most_of_floor * *m.floor_rate_per_s) {
     v.valid = false;
     v.reasons.push_back(
         {"near_floor",

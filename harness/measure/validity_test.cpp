@@ -204,6 +204,8 @@ TEST(validity, an_offered_rate_near_the_floor_is_invalid) {
   self_measurement m = clean(false);
   m.floor_rate_per_s = 1500;
   EXPECT_FALSE(judge(m).valid);
+  m.floor_rate_per_s = 0;
+  EXPECT_TRUE(judge(m).valid) << "the run has disproved that floor";
 }
 
 TEST(pressure, is_read_as_the_kernel_writes_it) {

@@ -23,7 +23,10 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
       stall && 2 * stall->each_ns >= p99_ns && 2 * stall->why.ns >= slowest.attempts * p99_ns;
   const double host_ns = r.verdict.range.stalls_ns + r.verdict.range.backlog_ns;
   if (fits_stall && 2 * static_cast<double>(r.hiccup.max_ns()) < stall->each_ns) return stall->why;
+  const auto lag_ns = static_cast<double>(
+      std::max(r.totals[series::timer_lag].max_ns(), r.totals[series::loop_lag].max_ns()));
   if (2 * host_ns >= p99_ns &&
+      2 * lag_ns >= std::min(p99_ns, static_cast<double>(r.hiccup.max_ns())) &&
       2 * r.verdict.range.best_ns.at(noise::p99_index).value_or(p99_ns) < p99_ns) {
     return cause{cause_kind::load_generator,
                  {r.verdict.is_own_limit ? "bottleneck_generator" : "bottleneck_host_stalls", {}}};
@@ -60,7 +63,8 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   }
   const std::optional<cause> tail = cause_of_tail(r, waits);
   const auto covers_tail = [&tail](const cause& c) {
-    const bool is_alike = c.kind == tail->kind && c.kind != cause_kind::server;
+    const bool is_alike =
+        c.kind == cause_kind::server ? tail->kind == cause_kind::unknown : c.kind == tail->kind;
     return is_alike || c.limit == resource::stalls || c.kind >= cause_kind::deadlock ||
            c.kind == cause_kind::hidden_pool;
   };

@@ -168,6 +168,8 @@ TEST_F(busy_clients, have_no_hot_key_if_it_is_hardly_ever_held) {
 TEST_F(busy_clients, get_no_promise_that_more_would_help_if_they_slow_each_other_down) {
   r.verdict.saturated = true;
   r.self.least_clients = 20;
+  r.totals[series::service].reset();
+  r.totals[series::service].record(40'000'000, 400);
   r.found.waits.add({1, {0, 0, 0, 4e7}}, 40'000'000, 400);
   r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{20}};
   EXPECT_EQ(advice(), "bottleneck_clients_slow_down");
@@ -223,6 +225,17 @@ TEST_F(busy_clients, in_a_burst_that_cannot_fit_do_not_blame_a_starved_machine) 
   r.found.grants = r.totals.counts[counter::refused_deadline] = 50;
   r.totals[series::hold].record(10'000'000, 50);
   EXPECT_EQ(advice(), "bottleneck_burst");
+}
+
+TEST_F(busy_clients, are_not_delayed_by_work_on_a_shard_that_they_do_not_use) {
+  r.grants_in_all = 8000;
+  r.totals[series::release].record(80'000'000, 100);
+  r.server_did.work = {
+      {work_kind::other_clients, work_effect::stalls_server, "EVAL", "a", 8, 640'000, 80'000}};
+  r.server = {{"lock_calls.a", 8000}, {"lock_calls.b", 8000}};
+  EXPECT_EQ(advice(), "bottleneck_other_client");
+  r.server["lock_calls.a"] = 0;
+  EXPECT_NE(advice(), "bottleneck_other_client");
 }
 
 TEST_F(busy_clients, have_kept_up_only_if_they_got_their_locks) {

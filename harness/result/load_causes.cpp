@@ -30,6 +30,16 @@ bool calls_slow_each_other(const wait_analysis& waits) {
   return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + tolerated_ns;
 }
 
+// Something that lockmark cannot see makes the calls queue, even if the server's CPU is idle.
+bool calls_queue(const result& r, const wait_analysis& waits) {
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  const double usual_ns =
+      std::min(waits.loaded_acquire_ns(),
+               static_cast<double>(r.totals[series::service].value_at_quantile(0.5)));
+  return lone_ns && usual_ns >= std::max(static_cast<double>(slow_call.count()), 3 * *lone_ns) &&
+         !has_finding(r.verdict.reasons, finding_type::starved);
+}
+
 // A client that has waited since the warm-up has no attempt in the profile.
 std::size_t unserved_clients(const result& r) {
   constexpr std::uint64_t fewest_grants_each = 10;
@@ -43,6 +53,7 @@ bool has_room_for_clients(const result& r, const wait_analysis& waits) {
   constexpr double negligible_share = 0.1;
   constexpr double idle_cpu_share = 0.5;
   if (r.job.clients_in_all() == 1 || waits.call_share() < negligible_share) return true;
+  if (calls_queue(r, waits)) return false;
   const double calls_in_progress =
       waits.call_share() * waits.busy_ns() / static_cast<double>(r.window_ns);
   if (calls_in_progress < 1) return true;
@@ -77,7 +88,12 @@ std::optional<cause> shared_cpu(const result& r) {
         server > r.busiest_worker ? cause_kind::server : cause_kind::load_generator,
         {"bottleneck_both_cpus", {whole_percent(r.busiest_worker), whole_percent(server)}}};
   }
-  if (!fills_machine(r.self)) return std::nullopt;
+  // Clients that poll use the CPU because they wait, and not the other way around.
+  const auto commands = r.server.find("commands");
+  const bool polls = commands != r.server.end() &&
+                     static_cast<double>(commands->second) >
+                         many_commands_per_grant * static_cast<double>(r.grants_in_all);
+  if (polls || !fills_machine(r.self)) return std::nullopt;
   return cause{
       cause_kind::load_generator,
       {"bottleneck_machine_cpu",
@@ -136,7 +152,8 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
     return {has_kept_up ? cause_kind::none : cause_kind::unknown,
             {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};
   }
-  if (has_kept_up) {
+  if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < 0.5 || r.job.burst > 0 ||
+                      r.job.clients_in_all() == 1)) {
     const bool can_be_searched = !r.job.has_steps() && r.job.operations.empty() && r.job.burst == 0;
     return {cause_kind::none,
             {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}},

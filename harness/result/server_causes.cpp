@@ -10,10 +10,22 @@
 namespace lockmark::run {
 namespace {
 
+// A driver for sharded servers counts the commands that a lock could have sent to each, as
+// "lock_calls.SERVER". Work on a shard without the run's keys delays nothing.
+bool is_unused_shard(const result& r, const std::string& source) {
+  const std::string prefix = "lock_calls.";
+  const auto own = r.server.find(prefix + source.substr(0, source.find(' ')));
+  return own != r.server.end() && std::ranges::any_of(r.server, [&](const auto& other) {
+           return other.first.starts_with(prefix) && other.second >= r.grants_in_all &&
+                  50 * own->second < r.grants_in_all;
+         });
+}
+
 std::optional<double> busiest_server_share(const result& r, std::string_view counter) {
   std::optional<double> share;
   for (const auto& [name, busy_us] : r.server) {
     if (!name.starts_with(counter) || r.server_counted_s <= 0) continue;
+    if (is_unused_shard(r, name.substr(counter.size()))) continue;
     share = std::max(share.value_or(0),
                      std::min(1.0, static_cast<double>(busy_us) / 1e6 / r.server_counted_s));
   }
@@ -30,15 +42,20 @@ double time_share_of(const server_work& work, const result& r) {
   return static_cast<double>(work.total_us) / 1e6 / std::max(1e-3, r.server_counted_s);
 }
 
-// A library may send any command, but only another client sends one independently of the grants.
-bool is_from_another_client(const server_work& work, const result& r) {
-  return work.kind == work_kind::other_clients && (!r.client || 2 * work.events < r.grants_in_all);
+// A library may send any command.
+const char* stall_sentence(const server_work& work, const result& r) {
+  if (work.kind != work_kind::other_clients) return "bottleneck_server_stall";
+  return r.client ? "bottleneck_some_client" : "bottleneck_other_client";
 }
 
 // A server that waits for a core in the middle of a step reports that time as part of the step.
+// That cannot explain a step which even the fastest release has waited for.
 double shortest_step_ns(const result& r) {
-  return has_finding(r.verdict.reasons, finding_type::starved) ? 2 * noise::time_slice_ns
-                                                               : usual_step_ns;
+  const bool is_always_slow =
+      static_cast<double>(r.totals[series::release].min_ns() - r.job.rtt.count()) >= usual_step_ns;
+  return has_finding(r.verdict.reasons, finding_type::starved) && !is_always_slow
+             ? 2 * noise::time_slice_ns
+             : usual_step_ns;
 }
 
 std::optional<cause> sampled_wait(const server_work& work, const result& r,
@@ -60,6 +77,7 @@ std::optional<cause> sampled_wait(const server_work& work, const result& r,
 
 std::optional<cause> write_step(const server_work& work, const result& r,
                                 const wait_analysis& waits) {
+  constexpr double most_writes_per_call = 3;
   constexpr double least_fit = 0.7;  // the two means are over different periods
   const double step_ns = 1e3 * static_cast<double>(work.each_us);
   const stats::histogram& releases = r.totals[series::release];
@@ -68,8 +86,11 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   if (step_ns < shortest_step_ns(r) || releases.empty() || !are_enough) return std::nullopt;
   const double calls_ns = waits.times().in_calls;
   const double busy = std::min(1.0, time_share_of(work, r));
-  // A write also waits for the step that is in progress.
-  const double with_queue_ns = step_ns * (r.job.clients_in_all() > 1 ? 1 + busy : 1);
+  // A call may make several writes, and each also waits for the step that is in progress.
+  const double writes =
+      std::clamp(static_cast<double>(work.events) / static_cast<double>(r.grants_in_all + 1) - 1,
+                 1.0, most_writes_per_call);
+  const double with_queue_ns = writes * step_ns * (r.job.clients_in_all() > 1 ? 1 + busy : 1);
   double explained_ns = 0, slow_calls_ns = 0, slow_calls = 0;
   for (const double call_ns : {waits.loaded_acquire_ns(), releases.mean_ns()}) {
     const double at_server_ns = call_ns - static_cast<double>(r.job.rtt.count());
@@ -83,11 +104,12 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const bool is_saturated = work.kind == work_kind::log_sync && busy >= saturated_fsync_share;
   const double share =
       is_saturated ? 1 : explained_ns / (waits.loaded_acquire_ns() + releases.mean_ns());
-  return cause{cause_kind::server,
-               {"bottleneck_server_step",
-                {work.name, rough_time(std::min(step_ns, call_ns)), rough_time(call_ns)}},
-               is_saturated ? resource::server : resource::clients,
-               share * calls_ns};
+  return cause{
+      cause_kind::server,
+      {share * call_ns > 2 * step_ns ? "bottleneck_server_steps" : "bottleneck_server_step",
+       {work.name, rough_time(std::min(step_ns, call_ns)), rough_time(call_ns)}},
+      is_saturated ? resource::server : resource::clients,
+      share * calls_ns};
 }
 
 }  // namespace
@@ -123,9 +145,11 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
   const auto window_ns = static_cast<double>(r.window_ns);
   const auto attempts = static_cast<double>(r.attempts());
   std::optional<server_stall> worst;
+  double highest_rank = 0;
   for (const server_work& work : r.server_did.work) {
     const double each_ns = 1e3 * static_cast<double>(work.each_us);
     if (work.effect != work_effect::stalls_server || each_ns > 2 * longest_ns) continue;
+    if (is_unused_shard(r, work.server)) continue;
     const double share = std::min(0.99, time_share_of(work, r));
     const double waiting = std::min(static_cast<double>(r.job.clients_in_all()),
                                     attempts / window_ns * each_ns / (1 - share));
@@ -133,11 +157,15 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
     const double seen_ns = slow[waits::part::free] + slow[waits::part::releasing] +
                            static_cast<double>(r.totals[series::release].sum_ns());
     const double cost_ns = std::min(share * window_ns * waiting, seen_ns);
-    const bool is_notable = each_ns >= slow_tail_ns || cost_ns >= usual_stall_ns * attempts;
-    if (!is_notable || (worst && worst->why.ns >= cost_ns)) continue;
-    const message what{
-        is_from_another_client(work, r) ? "bottleneck_other_client" : "bottleneck_server_stall",
-        {work.name, rough_time(each_ns), fmt::format("{:.2g}", 100 * share)}};
+    const bool is_notable = each_ns >= slow_tail_ns ||
+                            (each_ns >= usual_step_ns && share >= named_wait_share) ||
+                            cost_ns >= usual_stall_ns * attempts;
+    // Two reports may describe the same work. The one that names its sender is more useful.
+    const double rank = work.kind == work_kind::other_clients ? 1.5 * cost_ns : cost_ns;
+    if (!is_notable || rank <= highest_rank) continue;
+    highest_rank = rank;
+    const message what{stall_sentence(work, r),
+                       {work.name, rough_time(each_ns), fmt::format("{:.2g}", 100 * share)}};
     worst = server_stall{{cause_kind::server, what, resource::stalls, cost_ns}, each_ns};
   }
   return worst;

@@ -47,8 +47,8 @@ std::optional<message> explain_backlog(result& r) {
   const bool is_own =
       limit == resource::load_generator ||
       (limit == resource::host && !has_finding(r.verdict.reasons, finding_type::starved));
-  if (limit != resource::clients && !is_own && !(limit == resource::stalls && was_served))
-    return std::nullopt;
+  const bool has_passed = was_served && (limit == resource::stalls || limit == resource::host);
+  if (limit != resource::clients && !is_own && !has_passed) return std::nullopt;
   r.verdict.saturated = false;
   erase_findings(r.verdict.reasons, finding_type::dropped);
   const auto percent = [](double share) { return fmt::format("{:.3g}", 100 * share); };

@@ -105,8 +105,11 @@ class accountant {
       is_gap_explained_ = 3 * stall->each_ns >= static_cast<double>(r_.found.longest_gap_ns);
     }
     for (const cause& step : steps_) {
-      is_gap_explained_ = is_gap_explained_ || (step.limit == resource::stalls &&
-                                                step.ns >= named_wait_share * left_.in_calls);
+      is_gap_explained_ =
+          is_gap_explained_ ||
+          (2 * step.ns >= left_.in_calls && !has_harmful_faults(r_.job) &&
+           r_.totals.counts.not_granted() == 0) ||
+          (step.limit == resource::stalls && step.ns >= named_wait_share * left_.in_calls);
     }
   }
 
@@ -148,6 +151,14 @@ class accountant {
     account_.waited_ns += ns;
   }
 
+  void book_pauses() {
+    if (const auto stalled = waits_.stalled_calls()) {
+      double known_ns = 0;
+      for (const cause& c : account_.causes) known_ns += c.kind == cause_kind::server ? c.ns : 0;
+      if (2 * known_ns < stalled->ns) book(*stalled, take_calls(stalled->ns - known_ns));
+    }
+  }
+
   void book_calls() {
     const double own_ns = std::max(1.0, waits_.times().in_calls);
     const double all_ns = left_.behind_releases + left_.in_handoffs + left_.in_calls;
@@ -169,11 +180,7 @@ class accountant {
     }
     if (cpu)
       return book(*cpu, sum_of(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
-    if (const auto stalled = waits_.stalled_calls()) {
-      double known_ns = 0;
-      for (const cause& c : account_.causes) known_ns += c.kind == cause_kind::server ? c.ns : 0;
-      if (2 * known_ns < stalled->ns) book(*stalled, take_calls(stalled->ns - known_ns));
-    }
+    book_pauses();
     if (!slow) return;
     if (queues_for_keys_) {
       slow->advice = {
@@ -187,6 +194,8 @@ class accountant {
   // Threads that wait for a core look like a slow server, and keep their keys and connections
   // longer. The job's own hold time and network delay are the same on any machine.
   void book_starvation() {
+    // A thread waits for a core for a few time slices at most.
+    if (static_cast<double>(r_.self.reported_p99_ns) > 20 * noise::time_slice_ns) book_pauses();
     if (sum_of(series::hold) > 2 * sum_of(series::release) || mostly_thinks(r_, waits_)) return;
     book(starved_machine(r_), r_.job.rtt == duration{} ? take_any() : take_calls());
   }

@@ -478,7 +478,8 @@ ledger under_faults(const ledger& of_run) {
 std::vector<message> saved_reasons(const nlohmann::ordered_json& content) {
   const auto& verdict = content.at("verdict");
   std::vector<message> reasons;
-  for (const auto& saved : verdict.at(verdict.contains("messages") ? "messages" : "reasons")) {
+  for (const auto& saved : verdict.value(verdict.contains("messages") ? "messages" : "reasons",
+                                         nlohmann::ordered_json())) {
     reasons.push_back(saved.is_string() ? message(saved.get<std::string>()) : saved_message(saved));
   }
   return reasons;

@@ -83,6 +83,8 @@ void judge_limits(const std::vector<gate::threshold>& limits, const run::result&
       one.is = state::unknown;
       one.why =
           "the run ended early because it seemed unable to meet a limit, but met it in the end";
+    } else if (ended_early) {
+      one.why = text_of(one.why) + "; the run ended early because it seemed unable to meet a limit";
     }
     found.record(std::move(one));
   }

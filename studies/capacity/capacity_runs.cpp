@@ -45,7 +45,10 @@ void observe_limit(const run::result& r, capacity::observation& o) {
     o.starved_gain = std::min(r.verdict.range.tps_gain, 1 / (1 - lost));
   }
   const run::server_report& did = r.server_did;
-  if (!did.free_bytes || did.bytes == 0 || !run::items_per_grant(r)) return;
+  // One item can grow too. The buffers of the connections grow by less than this.
+  const bool has_grown =
+      did.bytes > (1U << 20) + (r.job.clients_in_all() << 16) && r.grants_in_all > 0;
+  if (!did.free_bytes || did.bytes == 0 || (!run::items_per_grant(r) && !has_grown)) return;
   o.storage = {static_cast<double>(did.bytes) / static_cast<double>(r.grants_in_all),
                static_cast<double>(*did.free_bytes), did.is_trimmed, r.grants_in_all, o.run};
 }

@@ -19,6 +19,9 @@ constexpr std::string_view commands_of_locks =
     "HLEN *PUBLISH *SUBSCRIBE ZADD ZREM ZSCORE ZINCRBY LINDEX LPOP RPUSH MULTI EXEC *WATCH";
 // With the default `hz`, an expiry cycle that has much to do stops after this time.
 constexpr std::uint64_t expiry_cycle_us = 25'000;
+// Keys that live longer than this pile up.
+constexpr std::uint64_t lasting_ttl_ms = 600'000;
+constexpr std::uint64_t few_keys = 100;
 
 // "CONFIG" for "config|get".
 std::string command_name(std::string_view text) {
@@ -37,9 +40,21 @@ std::uint64_t number_after(std::string_view line, std::string_view label) {
 
 void report_commands(std::string_view commandstats, const std::string& server,
                      server_counters& to) {
+  // The statistics do not say whose scripts ran. They list a command only from its first call on.
+  const auto report_scripts = [&](const std::string& name, std::string_view line) {
+    report_work(to, {.name = "running a script with " + name,
+                     .server = server,
+                     .events = number_after(line, ":calls="),
+                     .total_us = number_after(line, ",usec=")});
+  };
+  for (const char* name : {"EVAL", "EVALSHA", "FCALL"}) report_scripts(name, "");
+  std::uint64_t& lock_calls = to["lock_calls." + server];
   for (std::string_view line : split(commandstats, '\n')) {
     if (!take_prefix(line, "cmdstat_")) continue;
     const std::string name = command_name(line);
+    if (matches_any("EVAL EVALSHA FCALL", name)) report_scripts(name, line);
+    if (matches_any("SET SETNX GETSET HSET HINCRBY DEL UNLINK", name))
+      lock_calls += number_after(line, ":calls=");
     if (matches_any(housekeeping_commands, name) || matches_any(commands_of_locks, name)) continue;
     report_work(to, {.kind = work_kind::other_clients,
                      .name = name,
@@ -65,15 +80,19 @@ void report_info(std::string_view info, std::string_view commandstats, const std
                                  ? 1000 * field("expire_cycle_cpu_milliseconds") / expiry_cycle_us
                                  : 0,
                    .each_us = expiry_cycle_us});
-  std::uint64_t lasting_keys = 0;
+  std::uint64_t lasting_keys = 0, passing_keys = 0;
   for (const std::string_view line : split(info, '\n')) {
     const std::uint64_t keys = line.starts_with("db") ? number_after(line, ":keys=") : 0;
-    lasting_keys += keys - std::min(keys, number_after(line, ",expires="));
+    const bool expire_soon = number_after(line, ",avg_ttl=") < lasting_ttl_ms;
+    const std::uint64_t passing = expire_soon ? std::min(keys, number_after(line, ",expires=")) : 0;
+    passing_keys += passing;
+    lasting_keys += keys - passing;
   }
   report_items(to, "keys", lasting_keys);
   if (field("maxmemory") == 0) return;
   report_storage(to, field("used_memory"), field("maxmemory"),
-                 info_field(info, "maxmemory_policy").starts_with("allkeys"));
+                 info_field(info, "maxmemory_policy").starts_with("allkeys") ||
+                     passing_keys > lasting_keys + few_keys);
 }
 
 // An entry has an id, a time, the microseconds that it took, and the command with its arguments.

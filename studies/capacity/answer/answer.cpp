@@ -354,6 +354,7 @@ std::optional<answer> why_unconfirmed(const findings& f) {
                   "Find the cause with lockmark run, which shows the errors and refusals."};
   }
   if (f.stalls) {
+    if (f.search.had_busy_host()) return answer_on_busy_host();
     return answer{verdict::unknown, "unsteady", "No rate was confirmed. " + stalls,
                   "Use a longer --budget to find out how often that happens."};
   }
@@ -379,7 +380,11 @@ std::optional<answer> answer_to(const findings& f) {
                   "Raise its rate limit, or divide the keys among several independent servers."};
   }
   answer searched = answer_from_search(f, d);
-  if (searched.is == verdict::yes) return searched;
+  if (searched.is == verdict::yes) {
+    if (f.storage && !f.storage->is_trimmed)
+      searched.reason += " But data piles up toward the storage quota.";
+    return searched;
+  }
   if (auto too_early = answer_from_warm_up(f.search)) return too_early;
   if (searched.is == verdict::no) return searched;
   return answer_from_full_load(f, d).value_or(std::move(searched));

@@ -140,11 +140,13 @@ std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
   const loaded_unit& u = *tightest;
   const double least = 100 * (1 - (u.each_per_s / u.low_per_s));
   const bool is_interval = u.search->limit().value_or(rate_interval{}).low >= u.low_per_s;
+  const bool is_open = u.search->had_busy_host();
   const char* const border = is_interval ? "the interval of the limit" : "the confirmed rate";
   return plan_line{
       "distance from the edge",
-      fmt::format("{}{:.0f} %", u.has_limit ? "" : "at least ", least),
-      fmt::format("{:.0f} to {:.0f} %", least, 100 * (1 - (u.each_per_s / u.high_per_s))),
+      fmt::format("{}{:.0f} %", u.has_limit && !is_open ? "" : "at least ", least),
+      is_open ? ""
+              : fmt::format("{:.0f} to {:.0f} %", least, 100 * (1 - (u.each_per_s / u.high_per_s))),
       fmt::format("The load can grow by a factor of {:.2f} before it reaches {}.", u.growth(),
                   u.has_limit ? border : "the rate at which the search stopped"),
       runs_of(*u.search),

@@ -91,7 +91,11 @@ std::optional<double> rate_limit_of(const observation& lone, const observation& 
   constexpr double alike = 1.3;
   const auto [least, most] =
       std::minmax({apart.granted_per_s, std::max(lone.granted_per_s, crowded.granted_per_s)});
-  const bool refuses_load = apart.granted_share_of_tries < far_fewer * lone.granted_share_of_tries;
+  // Only the server sees the retries of a library.
+  const bool retries_inside =
+      lone.commands_per_grant > 0 && apart.commands_per_grant > 3 * lone.commands_per_grant;
+  const bool refuses_load =
+      apart.granted_share_of_tries < far_fewer * lone.granted_share_of_tries || retries_inside;
   return refuses_load && most < alike * least ? std::optional(most) : std::nullopt;
 }
 

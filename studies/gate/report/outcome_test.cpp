@@ -223,9 +223,9 @@ outcome against_one_millisecond(const block& candidate) {
 }
 
 TEST(gate_brief, ends_with_the_verdict_and_its_cause) {
-  EXPECT_THAT(one_screen_of(made()),
-              AllOf(testing::EndsWith("\nPASS: no regression was found.\n"),
-                    testing::ContainsRegex("total TPS .* o +: +PASS"), Not(HasSubstr("missed"))));
+  EXPECT_THAT(one_screen_of(made()), AllOf(testing::EndsWith("\nPASS: no regression was found.\n"),
+                                           testing::ContainsRegex("total TPS .* o +: +] +PASS"),
+                                           Not(HasSubstr("missed"))));
   EXPECT_THAT(
       one_screen_of(made(3)),
       AllOf(Not(HasSubstr("p99")),

@@ -164,7 +164,7 @@ TEST(brief_table, has_all_columns_with_wide) {
 TEST(brief_table, of_runs_counts_the_findings_that_it_omits) {
   EXPECT_THAT(one_screen(output_of_runs(all_kinds(), language::english, false)),
               AllOf(HasSubstr("\nNOT HELD: mysql/for_update"), HasSubstr("debug build"),
-                    HasSubstr("Other findings: 1."), HasSubstr("load generator")));
+                    HasSubstr("Other findings: 1."), HasSubstr("lockmark was the limit")));
 }
 
 TEST(brief_table, of_two_tables_names_the_side_with_a_violation) {

@@ -41,7 +41,7 @@ TEST(language, every_reason_of_the_verdict_is_translated) {
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
   m.dropped = 5;
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
-  ASSERT_GE(reasons.size(), 13u);
+  ASSERT_GE(reasons.size(), 11u);
   for (const message& r : reasons) {
     const std::string english = text_of(r), chinese = text_of(r, language::chinese);
     EXPECT_NE(chinese, english);

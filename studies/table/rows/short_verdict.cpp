@@ -58,7 +58,10 @@ std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
   std::size_t limited = 0, disturbed = 0;
   for (const row& r : rows) {
     if (!r.obligations.has(verdicts::kind::full_speed, verdicts::state::refuted)) continue;
-    ++(r.affected.is_own_limit ? limited : disturbed);
+    const bool has_own_limit = std::ranges::any_of(r.reasons, is_generator_limit, &message::type);
+    if (!has_own_limit && std::ranges::none_of(r.reasons, is_host_noise, &message::type)) continue;
+    const bool is_own = r.bound ? r.affected.is_own_limit : has_own_limit;
+    ++(is_own ? limited : disturbed);
   }
   const char* const id = disturbed > limited ? "short_busy"
                          : limited > 0       ? "short_generator"
