@@ -136,7 +136,10 @@ range range_of(const evidence& seen, double lost_share) {
   found.time_factor = queueing_factor(1 - (lost_share * (1 - seen.fixed_latency_share)),
                                       host.utilization.value_or(0));
   const double frozen_ns = std::accumulate(host.freezes_ns.begin(), host.freezes_ns.end(), 0.0);
-  found.stalls_ns = (frozen_ns / host.workers) + host.longest_ns();
+  // One attempt may span every long stall, whether a worker or the idle thread saw it.
+  const double long_ns = 5 * time_slice_ns;
+  const double idle_ns = share_above(host.wake_delays, long_ns) * host.window_ns;
+  found.stalls_ns = std::max(frozen_ns / host.workers, idle_ns) + host.longest_ns();
   found.backlog_ns = found.stalls_ns * (host.queue_factor() - 1);
 
   const auto attempts = static_cast<double>(all.count());

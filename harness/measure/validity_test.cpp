@@ -115,6 +115,12 @@ TEST_F(noisy_host, marks_only_the_tail_that_it_disturbed) {
   EXPECT_THAT(v.reasons, Contains(Field(&message::id, "cpu_waiting")));
 }
 
+TEST_F(noisy_host, allows_for_every_stall_that_one_attempt_may_have_spanned) {
+  stall(480);
+  stall(150);
+  EXPECT_GE(judged(false).range.stalls_ns, 630e6);
+}
+
 TEST_F(noisy_host, does_not_stretch_the_holds_of_the_job_by_its_steal) {
   m.steal = 0.15;
   EXPECT_TRUE(judged(false).range.changes_answer);

@@ -25,7 +25,8 @@ run::result block_without_failures() {
 }
 
 run::result made_noisy(run::result r) {
-  r.verdict = {.only_noise = true, .reasons = {message{"steal", {"9", "2"}}}};
+  r.verdict = {
+      .only_noise = true, .reasons = {message{"steal", {"9", "2"}}}, .range = r.verdict.range};
   return r;
 }
 
@@ -61,10 +62,9 @@ TEST(check_limit, noise_excuses_a_slow_run_but_no_refusal_or_error) {
 TEST(check_limit, allows_for_every_stall_that_one_attempt_may_have_spanned) {
   run::result r = block_without_failures();
   r.totals[run::series::response].record(680'000'000);
-  r.hiccup.record(480'000'000);
+  r.verdict.range.stalls_ns = 480e6;
   EXPECT_EQ(on_noisy_host("max<100ms", r), state::refuted);
-  r.marks = {{0.6, 0.48, "lockmark_stood_still", "", false},
-             {1.1, 0.15, "lockmark_stood_still", "", false}};
+  r.verdict.range.stalls_ns = 630e6;
   EXPECT_EQ(on_noisy_host("max<100ms", r), state::unknown);
   r.totals[run::series::response].record(2'000'000'000);
   EXPECT_EQ(on_noisy_host("max<100ms", r), state::refuted);
@@ -175,7 +175,7 @@ TEST(candidate_checks, one_block_breaks_a_maximum_unless_the_host_stalled_as_lon
     for (int pair = 0; pair < 12; ++pair) {
       run::result r = block_without_failures();
       if (pair == 7) r.totals[run::series::response].record(200'000'000);
-      r.hiccup.record(stall_ns);
+      r.verdict.range.stalls_ns = static_cast<double>(stall_ns);
       checks.see_candidate(as_saved(r));
       checks.end_pair(as_saved(r));
     }

@@ -275,7 +275,8 @@ TEST(gate_brief, keeps_a_reservation_among_many_notes) {
 TEST(gate_brief, leaves_the_flaws_of_discarded_blocks_to_the_full_form) {
   outcome o = made();
   o.found.notes = {"4 blocks were discarded (INVALID: host stalls)"};
-  EXPECT_THAT(one_screen_of(o), HasSubstr("4 blocks were discarded (INVALID)\n"));
+  o.found.brief_notes[o.found.notes[0]] = "4 blocks were discarded";
+  EXPECT_THAT(one_screen_of(o), HasSubstr("4 blocks were discarded\n"));
   EXPECT_THAT(outcome_text(o), HasSubstr("host stalls"));
 }
 

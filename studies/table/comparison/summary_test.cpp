@@ -64,6 +64,7 @@ TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
   comparison c = ten_locks();
   for (row& r : c.rows) {
     r.bound = true;
+    r.affected.is_own_limit = false;
     r.reasons = {message("steal", {"9", "2"})};
     r.obligations.refute(verdicts::kind::full_speed, {"verdict_bound", {}});
   }

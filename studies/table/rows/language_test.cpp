@@ -29,6 +29,7 @@ TEST(language, every_reason_of_the_verdict_is_translated) {
   m.reported_p99_ns = 1;
   m.hiccup_p999_ns = 900'000'000;
   m.steal = 0.5;
+  m.frozen.worst_share = 0.1;
   m.times_throttled = 3;
   m.pipe_p99_ns = 900'000'000;
   m.littles_law_fails = m.debug_build = m.pipe_unknown = true;
@@ -41,7 +42,7 @@ TEST(language, every_reason_of_the_verdict_is_translated) {
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
   m.dropped = 5;
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
-  ASSERT_GE(reasons.size(), 11u);
+  ASSERT_GE(reasons.size(), 13u);
   for (const message& r : reasons) {
     const std::string english = text_of(r), chinese = text_of(r, language::chinese);
     EXPECT_NE(chinese, english);
