@@ -40,7 +40,8 @@ task<void> count_cycles(loop& l, driver& d, costs& of_one) {
   co_await s->close();
   const server_counters last = co_await d.counters(l, soon);
   for (const auto& [name, count] : last) {
-    const bool by_counting = name == "cmd.info" || name == "cmd.client|setname";
+    const bool by_counting =
+        name == "cmd.info" || name.starts_with("cmd.slowlog") || name == "cmd.client|setname";
     const auto more = count - first[name];
     if (name.starts_with("cmd.") && more > 0 && !by_counting)
       of_one.seen[name.substr(4)] = more / 10;

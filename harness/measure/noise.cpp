@@ -109,8 +109,9 @@ double stalls::rate(double ns) const {
 }
 
 double stalls::queue_factor() const {
-  return utilization ? std::max(safety_factor, 1 / std::max(least_spare_share, 1 - *utilization))
-                     : 1;
+  return utilization
+             ? std::max(safety_factor, 1 / std::max(least_spare_share, std::abs(1 - *utilization)))
+             : 1;
 }
 
 double stalls::delayed_share(double ns) const {

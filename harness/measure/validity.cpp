@@ -138,10 +138,12 @@ bool judge_noise(const self_measurement& m, const noise::evidence& seen, validit
                               seen.stalls.time_share(static_cast<double>(m.timer_lag_p99_ns) / 2) <
                                   notable_stalled_share / 10;
   const bool was_crowded = lost == 0 && m.frozen.share == 0 && fills_machine(m);
-  const bool lacked_cpu = has_finding(limits, finding_type::generator_cpu);
-  const bool is_stalled = v.range.changes_answer && !was_late_alone;
-  v.is_own_limit =
-      !starved && (limits.empty() ? was_late_alone || was_crowded : lacked_cpu || !is_stalled);
+  // A busy machine also slows the messages to an external client.
+  const bool is_certain = has_finding(limits, finding_type::generator_cpu) ||
+                          has_finding(limits, finding_type::ipc_unknown);
+  const bool is_likely =
+      was_late_alone || was_crowded || (!limits.empty() && !v.range.changes_answer);
+  v.is_own_limit = is_certain || (is_likely && !starved);
   if (!starved && limits.empty()) return false;
   const double waiting = m.run_queue_cores.value_or(0);
   lost = limits.empty() ? lost + (waiting / (waiting + m.sharing.run_cores)) : 1;

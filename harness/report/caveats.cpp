@@ -102,8 +102,11 @@ double best_on_quiet_host(const figure& f, const reading& value, const json& con
   // A gap or a recovery takes as long as a fault or a timeout, whatever the speed of the calls.
   if (f.name == "longest_gap" || f.name == "recovery") return seen - of_range("stalls_ns");
   const json& best = look(range, {"best_latencies"});
-  const double alone_ns =
-      (seen * of_range("time_factor")) - of_range("stalls_ns") - of_range("backlog_ns");
+  // A lack of CPU time slows all calls alike, so it does not explain one that is far slower.
+  const double stretched_ns =
+      std::min(seen, 10 * read_figure(known_figure("p50"), content).value.value_or(seen));
+  const double alone_ns = seen - (stretched_ns * (1 - of_range("time_factor"))) -
+                          of_range("stalls_ns") - of_range("backlog_ns");
   if (f.name == "max" || f.name == "worst_p99")
     return std::max(alone_ns, std::min(seen, time_at(best, 0.9).value_or(0)));
   const std::optional<double> best_ns = time_at(best, quantile_of(f));

@@ -88,7 +88,7 @@ std::string figures_text(const json& content, const row& r) {
   if (content.at("verdict").at("saturated").get<bool>()) {
     text += "; saturated: the lock could not keep up";
   }
-  if (r.bound) text += "; a marked value may be better on a quieter machine";
+  if (r.bound) text += "; host noise may have made the marked values worse";
   return text;
 }
 

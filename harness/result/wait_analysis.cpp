@@ -93,7 +93,8 @@ std::string key_name(const result& r, std::uint32_t key) {
 
 double busiest_key_share(const result& r, double turn_ns) {
   if (r.holders == 0 || r.window_ns <= 0 || r.found.waits.contended <= 0) return 0;
-  double attempts = static_cast<double>(r.attempts()) / static_cast<double>(r.job.key_count());
+  double attempts =
+      static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.key_count());
   for (const waits::key_wait& key : r.found.waits.keys)
     attempts = std::max(attempts, static_cast<double>(key.attempts));
   return attempts * turn_ns / r.holders / static_cast<double>(r.window_ns);

@@ -7,6 +7,7 @@
 #include "harness/config/operations.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/load_causes.hpp"
 #include "harness/result/server_causes.hpp"
 #include "harness/result/shortfalls.hpp"
 #include "harness/result/standby.hpp"
@@ -112,6 +113,23 @@ void measure_delivery(result& r) {
   m.least_clients = busy_clients(load, r.idle_latency);
 }
 
+// The mean hold time without the delays of the host.
+double planned_hold_ns(const result& r) {
+  const double measured_ns = r.totals[series::hold].empty() ? 0 : r.totals[series::hold].mean_ns();
+  return r.trace ? measured_ns
+                 : std::min(measured_ns, 1e9 * arrival_load_of(r.job, r.holders).hold_s);
+}
+
+// However quiet the host is, the keys cannot be held for more than all of the time.
+void limit_range_to_keys(result& r) {
+  const double hold_ns = planned_hold_ns(r);
+  if (hold_ns <= 0 || key_utilization(r) <= 0) return;
+  const double most_gain = r.totals[series::hold].mean_ns() / hold_ns / key_utilization(r);
+  noise::range& range = r.verdict.range;
+  range.tps_gain = std::min(range.tps_gain, most_gain);
+  range.failed_share = std::min(range.failed_share, r.success_rate() * (most_gain - 1));
+}
+
 noise::evidence noise_evidence_of(const result& r) {
   const auto mean_ns = [&r](series s) { return r.totals[s].empty() ? 0 : r.totals[s].mean_ns(); };
   const auto quantile_ns = [&r](series s, double q) {
@@ -131,9 +149,7 @@ noise::evidence noise_evidence_of(const result& r) {
   host.attempt_ns =
       mean_ns(series::service) + (r.found.waits.contended > 0 ? mean_ns(series::release) : 0);
 
-  const double planned_hold_ns =
-      r.trace ? mean_ns(series::hold) : 1e9 * arrival_load_of(r.job, r.holders).hold_s;
-  const double hold_ns = std::min(planned_hold_ns, mean_ns(series::hold));
+  const double hold_ns = planned_hold_ns(r);
   const double attempts_per_client =
       static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.clients_in_all());
   if (r.job.arrives_by_rate() && r.job.burst == 0) {
@@ -264,6 +280,7 @@ void judge_run(result& r, double cores) {
   m.process_cpu = r.harness_cpu / cores;
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m, noise_evidence_of(r));
+  limit_range_to_keys(r);
   r.account = account_for_time(r);
   apply_error_verdict(r);
   if (r.totals.counts.answered() == 0) {

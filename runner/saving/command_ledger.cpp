@@ -111,8 +111,11 @@ verdicts::ledger saved_findings(const std::filesystem::path& folder, std::string
   const auto saved = report::parse_result(read_input_file(file, max_result_bytes), file.string(),
                                           "schema_version", "a verdict");
   try {
-    return verdicts::read_obligations(saved).where(
-        [](const verdicts::obligation& o) { return o.is != verdicts::state::proven; });
+    // The rows of a table decide again which of their bounds matter.
+    return verdicts::read_obligations(saved).where([command](const verdicts::obligation& o) {
+      return o.is != verdicts::state::proven &&
+             (command != "table" || o.of != verdicts::kind::full_speed);
+    });
   } catch (const nlohmann::ordered_json::exception& e) {
     report::refuse_result(file.string(), e.what());
   }

@@ -140,7 +140,7 @@ TEST_F(lost_agents, an_agent_that_stands_still_spoils_the_figures_and_goes_on) {
   EXPECT_EQ(r["run"]["status"], "complete") << e.err;
   EXPECT_EQ(r["verdict"]["violations"], 0) << e.out;
   EXPECT_EQ(host("two")["lost"], false);
-  EXPECT_TRUE(r["verdict"]["valid"] == false || r["verdict"]["bound"] == true) << e.out;
+  EXPECT_TRUE(r["verdict"]["valid"] == false || r["verdict"]["bound"] == ">=") << e.out;
   EXPECT_THAT(marks("stood_still"), Not(IsEmpty()));
 }
 

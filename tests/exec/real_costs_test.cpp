@@ -71,8 +71,8 @@ struct counted {
 
 // The commands of locks; replicas, sentinels and counting have some of their own.
 server_counters of_locks(server_counters all) {
-  constexpr std::array others{"cmd.info", "cmd.role", "cmd.replconf", "cmd.ping",
-                              "cmd.client|setname"};
+  constexpr std::array others{"cmd.info",     "cmd.slowlog|get", "cmd.role",
+                              "cmd.replconf", "cmd.ping",        "cmd.client|setname"};
   std::erase_if(all, [&](const auto& named) {
     const bool is_others = std::ranges::find(others, named.first) != others.end();
     return !named.first.starts_with("cmd.") || is_others;
