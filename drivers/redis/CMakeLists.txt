@@ -20,7 +20,7 @@ lockmark_test(redis_unit_test
     names_test.cpp protocol/key_names_test.cpp connection/opening_test.cpp
     inspection/preflight_test.cpp protocol/push_test.cpp protocol/resp_test.cpp
     inspection/server_identity_test.cpp connection/target_test.cpp connection/topology_test.cpp
-    locks/watchdog_test.cpp
+    locks/watchdog_test.cpp inspection/latency_causes_test.cpp
   USES lm_redis LABELS unit)
 # The servers, which answer wrongly, are threads of the test itself.
 lockmark_test(redis_answers_test
@@ -58,5 +58,8 @@ lockmark_fuzz(push_fuzz SOURCES protocol/push_fuzz.cpp protocol/replies.cpp prot
 lockmark_fuzz(server_identity_fuzz
   SOURCES inspection/server_identity_fuzz.cpp inspection/server_identity.cpp protocol/replies.cpp
     protocol/resp.cpp USES fmt::fmt)
+lockmark_fuzz(latency_causes_fuzz
+  SOURCES inspection/latency_causes_fuzz.cpp inspection/latency_causes.cpp protocol/replies.cpp
+    protocol/resp.cpp USES lm_async lm_base fmt::fmt)
 lockmark_fuzz(cluster_map_fuzz SOURCES protocol/cluster_map_fuzz.cpp protocol/cluster_map.cpp
     protocol/resp.cpp)

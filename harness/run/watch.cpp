@@ -78,7 +78,7 @@ task<void> watch::wait_for_reading(time_point until) {
           static_cast<std::uint64_t>(static_cast<double>(us) * to_seconds(loop_.now() - since));
     }
     sampled_until_ = loop_.now();
-  } catch (const std::runtime_error&) {
+  } catch (const std::exception&) {
     sampled_until_ = until;  // only the evidence is lost
   }
   if (counting_) co_await over_.wait_until(until);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "drivers/redis/inspection/preflight.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"

@@ -232,7 +232,8 @@ plan_line storage_line(const storage_growth& s, double wanted_per_s) {
           s.is_trimmed ? fmt::format("holds about {} of data", time)
                        : fmt::format("full in about {}", time),
           "",
-          fmt::format("Each grant leaves about {:.0f} bytes, and {:.0f} MiB are free. {}",
+          fmt::format("The data grew by about {:.0f} bytes per grant, including any other clients' "
+                      "writes, and {:.0f} MiB are free. {}",
                       s.bytes_per_grant, s.free_bytes / (1 << 20),
                       s.is_trimmed ? "The server must keep removing old data sooner than that."
                                    : "The server has not removed any old data so far. Check that "
