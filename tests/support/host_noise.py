@@ -41,7 +41,7 @@ def has_enough_clients(run):
 
 
 def is_noisy(run):
-    """Whether the host alone made this run INVALID."""
+    """Whether the host alone made this run INVALID, or left its limits undecided."""
     verdict = run["verdict"]
     reasons = [message["id"] or "" for message in verdict["messages"]]
     stalls = {reason for reason in reasons if reason.endswith("_froze")}
@@ -58,8 +58,11 @@ def is_noisy(run):
             *stalls, *BUSY_HOST, *LATE_LOAD, "littles_law", "long_pipe", "late_host"}
     if run["counts"]["granted"] == 0 and not run.get("standby"):
         return False
-    return verdict["only_noise"] or bool(
-        {*LATE_LOAD, "late_host"}.intersection(reasons) and (stalls or BUSY_HOST.intersection(reasons)))
+    if verdict["valid"]:
+        return all("host noise may be" in o["text"] or "lockmark was the limit" in o["text"]
+                   for o in undecided(run["conclusion"]))
+    was_busy = stalls or BUSY_HOST.intersection(reasons) or verdict.get("noise", {}).get("source") == "host"
+    return verdict["only_noise"] or bool({*LATE_LOAD, "late_host"}.intersection(reasons) and was_busy)
 
 
 def read(file):

@@ -33,8 +33,9 @@ class Causes(Case):
         return self.finish(process)
 
     def test_a_stall_is_noise(self):
-        for command in (RUN, TABLE):
-            self.assertIsNone(self.cause_of(self.stalled(command, "--lock=memory/lock")))
+        limit = ("--lock=memory/lock", "--require=max<300ms")
+        for command in (RUN, (*TABLE, "--sweep=hold=1ms")):
+            self.assertIsNone(self.cause_of(self.stalled(command, *limit)))
 
     def test_a_stall_does_not_excuse_a_lock_that_grants_nothing(self):
         for command in (RUN, TABLE):
