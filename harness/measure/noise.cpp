@@ -37,8 +37,12 @@ double queueing_factor(double factor, double utilization) {
 
 double best_latency_ns(stalls host, const stats::attempts& all, double q) {
   // Slower attempts meet more stalls, but they cannot move this quantile.
-  host.attempt_ns = std::min(host.attempt_ns, 2 * static_cast<double>(all.at_quantile(q).value_ns));
-  double best_ns = 0;
+  const auto seen_ns = static_cast<double>(all.at_quantile(q).value_ns);
+  host.attempt_ns = std::min(host.attempt_ns, 2 * seen_ns);
+  // Stalls that are much shorter than the median average out, and cost it only their share.
+  const bool average_out = q <= 0.5 && seen_ns > 3 * host.longest_ns();
+  const double stalled = host.time_share(usual_wake_ns) * host.queue_factor();
+  double best_ns = average_out ? std::max(0.0, seen_ns * (1 - (safety_factor * stalled))) : 0;
   const double last_ns = std::max(usual_wake_ns, host.longest_ns() * host.queue_factor());
   for (int step = 0;; ++step) {
     const double ns = std::min(last_ns, usual_wake_ns * std::pow(delay_step, step));
@@ -115,9 +119,11 @@ double stalls::queue_factor() const {
 }
 
 double stalls::delayed_share(double ns) const {
+  // If stalls are frequent, the clients that one has bunched are still together at the next.
+  const double bunched = std::min(rate(ns) * hold_ns, time_share(ns));
   const double caught = (safety_factor * rate(std::max(usual_wake_ns, ns / safety_factor)) *
                          (ns < longest_ns() ? attempt_ns : 0)) +
-                        std::min(rate(ns) * hold_ns, time_share(ns));
+                        (bunched / std::max(least_spare_share, 1 - (2 * bunched)));
   if (!utilization) return std::min(1.0, caught + share_above(start_delays, ns));
   const auto arrived = [this](double left_ns) {
     return std::max(time_share(left_ns), share_above(start_delays, left_ns));

@@ -201,9 +201,14 @@ validity judge(const self_measurement& m, noise::evidence seen) {
   v.bound = v.range.marks_any() && (m.closed_loop || !is_limited);
   v.incomplete = frozen_for_good(m);
 
-  // A noisy host biases the samples for Little's law.
-  const bool is_inconsistent = m.littles_law_fails && v.reasons.empty() &&
-                               seen.stalls.time_share(noise::usual_wake_ns) < notable_stalled_share;
+  // Samples for Little's law are seldom taken while a stall or the run's own threads have the core.
+  const double unsampled = std::max(m.busiest_worker, m.sharing.run_cores) +
+                           seen.stalls.time_share(noise::usual_wake_ns);
+  const bool was_quiet = v.reasons.empty() && m.hiccup_p999_ns <= m.reported_p99_ns &&
+                         seen.stalls.time_share(noise::usual_wake_ns) < notable_stalled_share;
+  const bool is_inconsistent =
+      m.littles_law_fails && was_quiet &&
+      std::abs(m.littles_law_difference) > noise::safety_factor * unsampled;
   std::vector<message> defects;
   if (m.debug_build) defects.push_back({"debug_build", {}});
   if (m.late_hosts) defects.push_back(*m.late_hosts);

@@ -170,6 +170,9 @@ TEST(validity, broken_bookkeeping_and_debug_builds_are_invalid) {
   for (const bool closed : {true, false}) {
     self_measurement m = clean(closed);
     m.littles_law_fails = true;
+    m.littles_law_difference = 0.08;
+    EXPECT_TRUE(judge(m).valid) << "the samples miss the time in which the worker runs";
+    m.busiest_worker = 0.01;
     EXPECT_FALSE(judge(m).valid);
     m = clean(closed);
     m.debug_build = true;

@@ -35,7 +35,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   if (slowest[part::held] >= slowest[part::free] + slowest[part::releasing]) {
     return cause{cause_kind::hot_key, {"tail_behind_holders", {}}};
   }
-  const std::optional<cause> stalled = analysis.stalled_calls();
+  std::optional<cause> stalled = analysis.stalled_calls();
   if (stalled && 2 * stalled->ns >= slowest[part::free]) return stalled;
   return analysis.late_wake_up();
 }

@@ -26,7 +26,7 @@ struct trace_event {
   std::string reply{};
   std::uint32_t repeats = 1;  // of a polling loop
   std::string request_name{};
-  bool is_proof = false;  // a shortened trace must keep it
+  bool is_proof = false;    // a shortened trace must keep it
   bool is_refusal = false;  // of an acquire, which a polling client repeats
 };
 

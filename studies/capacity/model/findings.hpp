@@ -202,7 +202,7 @@ struct findings {
   std::optional<double> rate_limit_per_s;  // above this rate, the server refuses free keys
   std::optional<basics> base;
   std::optional<storage_growth> storage;  // in the run with the most grants
-  search_findings search;  // of the job as it is
+  search_findings search;                 // of the job as it is
   // The same job with keys that do not contend. Only if the keys limit the first search to less
   // than the wanted rate.
   std::optional<search_findings> server_search;
