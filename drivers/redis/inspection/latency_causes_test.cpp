@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "harness/stats/random.hpp"
+#include <random>
 
 namespace lockmark::redis {
 namespace {
@@ -20,10 +20,10 @@ reply slow_entry(std::int64_t id, const char* command, const char* key) {
 }
 
 TEST(latency_causes, have_the_totals_of_other_commands_and_the_keys_that_last) {
-  stats::random_source random(1);
+  std::mt19937_64 random(1);
   for (int round = 0; round < 200; ++round) {
-    const std::uint64_t calls = random.below(1'000'000), us = random.below(1'000'000'000);
-    const std::uint64_t lasting = random.below(1000), expiring = random.below(1000);
+    const std::uint64_t calls = random() % 1'000'000, us = random() % 1'000'000'000;
+    const std::uint64_t lasting = random() % 1000, expiring = random() % 1000;
     const bool live_long = round % 2 == 0;
     server_counters found, expected;
     report_info(
