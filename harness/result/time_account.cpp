@@ -92,9 +92,12 @@ class accountant {
         stalled > 0 && !has(finding_type::starved) && !has(finding_type::generator_cpu)) {
       const double late_ns = has_harmful_faults(r_.job) ? 0 : sum_of(series::timer_lag);
       const double backlog_ns = late_ns * range.backlog_ns / std::max(1.0, range.stalls_ns);
+      // Clients that hardly wait are limited by their own holds, on a quiet host too.
+      const bool mostly_holds = !r_.job.arrives_by_rate() &&
+                                late_ns + left_.total() < idle_clients_share * sum_of(series::hold);
       const double ns = late_ns + take_any((stalled * left_.total()) + backlog_ns);
       // Otherwise the stalls reached only the tail, and the rest of the time shows the lock.
-      if (range.changes_answer || r_.verdict.saturated) {
+      if ((range.changes_answer && !mostly_holds) || r_.verdict.saturated) {
         book({cause_kind::load_generator, {"bottleneck_host_stalls", {}}, resource::host}, ns);
       }
     }
