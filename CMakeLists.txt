@@ -55,8 +55,6 @@ target_compile_options(lm_flags INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DI
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Warnings are g++'s business: clang's differ with its version.
   target_compile_options(lm_flags INTERFACE -w)
-  # Asio 1.22 does not see that clang has coroutines.
-  target_compile_definitions(lm_flags INTERFACE ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1)
 endif()
 if(LOCKMARK_SANITIZE)
   # Without no-sanitize-recover, UBSan prints what it found and the test passes.

@@ -1,12 +1,11 @@
 # Declares how the libraries are compiled: their options, optimization level and precompiled headers.
 
 # Asio 1.22 chooses between aligned_alloc and operator new by whether a standard header happens to
-# come before it, so two files of one program would disagree on who frees a coroutine's frame. The
-# recycling allocator keeps two frames by default, and an attempt ends five or six.
+# come before it, so two files of one program would disagree on who frees a handler.
 target_compile_definitions(lm_flags INTERFACE
   ASIO_SEPARATE_COMPILATION ASIO_NO_DEPRECATED ASIO_DISABLE_STD_ALIGNED_ALLOC
   ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16)
-# g++ 12 reports a mismatch when it inlines only one of Asio's operator new and operator delete.
+# g++ 12 reports a mismatch when it inlines only one of a class's operator new and operator delete.
 target_compile_options(lm_flags INTERFACE -Wno-mismatched-new-delete)
 # Compute the same results on arm64 as on x86-64. Otherwise char would be unsigned, and fused
 # multiply-add would round differently.
@@ -29,9 +28,8 @@ set(lm_library_headers
   <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <filesystem> <fstream>
   <functional> <map> <memory> <optional> <random> <set> <span> <sstream> <string> <thread> <vector>
   <fmt/format.h> <fmt/ranges.h> <nlohmann/json.hpp>
-  <asio/awaitable.hpp> <asio/basic_stream_socket.hpp> <asio/basic_waitable_timer.hpp>
-  <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/posix/basic_stream_descriptor.hpp> <asio/post.hpp>
-  <asio/use_awaitable.hpp>)
+  <asio/basic_stream_socket.hpp> <asio/basic_waitable_timer.hpp>
+  <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/posix/basic_stream_descriptor.hpp> <asio/post.hpp>)
 set(lm_test_headers ${lm_library_headers} <gmock/gmock.h> <gtest/gtest.h>)
 
 set(lm_empty_source ${PROJECT_BINARY_DIR}/empty.cpp)
@@ -71,6 +69,7 @@ function(lockmark_library name)
     message(FATAL_ERROR "${name} must state its optimization level: OPTIMIZE O2, O1 or Og")
   endif()
   add_library(${name} STATIC ${arg_SOURCES})
+  set_property(GLOBAL APPEND PROPERTY lm_libraries_${arg_OPTIMIZE} ${name})
   target_link_libraries(${name} PUBLIC lm_flags ${arg_USES})
   if(CMAKE_BUILD_TYPE STREQUAL Release)
     target_compile_options(${name} PRIVATE -${arg_OPTIMIZE})

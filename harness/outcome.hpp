@@ -47,7 +47,8 @@ constexpr std::string_view name_of(doubt d) {
 template <class T>
 class [[nodiscard]] outcome {
  public:
-  outcome(T value) : ending_(std::in_place_index<0>, std::move(value)) {}
+  outcome(const T& value) : ending_(std::in_place_index<0>, value) {}
+  outcome(T&& value) : ending_(std::in_place_index<0>, std::move(value)) {}
   outcome(refusal r) : ending_(std::in_place_index<1>, r) {}
   outcome(doubt d) : ending_(std::in_place_index<2>, d) {}
 

@@ -24,7 +24,9 @@ lockmark_library(lm_cli OPTIMIZE Og
 lockmark_templates(lm_cli lockmark::cli commands/help)
 
 add_executable(lockmark main.cpp)
-target_link_libraries(lockmark PRIVATE lm_cli)
+get_property(lm_measured_path GLOBAL PROPERTY lm_libraries_O2)
+# mold keeps the first copy of an inline function, so the fully optimized libraries come first.
+target_link_libraries(lockmark PRIVATE ${lm_measured_path} lm_cli)
 add_dependencies(lockmark lockmark_clock lockmark_links)
 
 lockmark_test_library(lm_sample_metrics SOURCES testing/sample_results.cpp

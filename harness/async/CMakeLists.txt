@@ -1,5 +1,5 @@
 lockmark_library(lm_async OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES loop.cpp scope.cpp signal.cpp timer_queue.cpp fd_watch.cpp
+  SOURCES loop.cpp scope.cpp frame_pool.cpp timer_queue.cpp fd_watch.cpp
   socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp asio.cpp background_call.cpp resolver.cpp
   credentials.cpp
   USES lm_base lm_time Threads::Threads)

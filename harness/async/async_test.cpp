@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -119,7 +120,26 @@ TEST_F(simulated, a_failing_task_fails_its_scope) {
 // A task that can never be woken is reported instead of hanging the test.
 TEST_F(simulated, a_deadlock_is_an_error) {
   signal s{l};
-  EXPECT_THROW(run_to_end(l, s.wait()), std::logic_error);
+  scope waiting{l};
+  waiting.spawn([](signal& on) -> task<void> { co_await on.wait(); }(s));
+  EXPECT_THROW(l.run(), std::logic_error);
+  s.set();
+  l.run();
+}
+
+task<int> one() {
+  co_return 1;
+}
+
+TEST_F(simulated, tasks_that_never_wait_do_not_fill_the_stack) {
+  int sum = 0;
+  run_to_end(l, [](int& to) -> task<void> {
+    for (int i = 0; i < 1'000'000; ++i) {
+      const int more = co_await one();
+      to += more;
+    }
+  }(sum));
+  EXPECT_EQ(sum, 1'000'000);
 }
 
 struct counting_timer final : timer {
@@ -129,6 +149,24 @@ struct counting_timer final : timer {
 };
 
 // Removing from the middle of the heap keeps the order of the rest.
+TEST(timer_queue, agrees_with_a_sorted_set) {
+  timer_queue q;
+  int fired = 0;
+  std::map<std::int64_t, counting_timer> armed;
+  std::minstd_rand random(1);
+  for (int step = 0; step < 20'000; ++step) {
+    const auto [at, is_new] = armed.try_emplace(static_cast<std::int64_t>(random() % 40), fired);
+    if (is_new) {
+      q.add(at->second, from_ns(at->first));
+    } else {
+      q.remove(at->second);
+      armed.erase(at);
+    }
+    if (random() % 8 != 0 || armed.empty()) continue;
+    ASSERT_EQ(q.earliest(), from_ns(armed.begin()->first));
+  }
+}
+
 TEST(timer_queue, remove_keeps_the_order) {
   timer_queue q;
   int fired = 0;

@@ -1,7 +1,5 @@
 #include "harness/async/loop.hpp"
 
-#include <algorithm>
-#include <numeric>
 #include <stdexcept>
 
 #include "harness/async/signal.hpp"
@@ -53,14 +51,16 @@ task<void> loop::sleep_until(time_point when) {
   co_await never.wait_until(when);
 }
 
-task<bool> loop::yield() {
-  return asio::async_initiate<const asio::use_awaitable_t<executor>, void(bool)>(
-      [](resumption r, loop* here) { here->resume(std::move(r), true); }, use_task, this);
+task<void> loop::yield() {
+  struct next_round : std::suspend_always {
+    loop* of;
+    void await_suspend(std::coroutine_handle<> caller) const { of->resume(caller); }
+  };
+  co_await next_round{{}, this};
 }
 
-void loop::resume(resumption parked, bool value) {
-  ready_.emplace_back(std::move(parked), value);
-  if (std::exchange(posted_, true)) return;
+void loop::post_ready() {
+  posted_ = true;
   post([this] {
     posted_ = false;
     run_ready();
@@ -72,12 +72,13 @@ void loop::resume(resumption parked, bool value) {
 // release because its connection is the oldest.
 void loop::run_ready() {
   running_.swap(ready_);
-  order_.resize(running_.size());
-  std::iota(order_.begin(), order_.end(), 0U);
-  if (shuffles_ && order_.size() > 1) std::ranges::shuffle(order_, random_);
-  for (const std::uint32_t next : order_) {
+  for (std::size_t next = 0, count = running_.size(); next < count; ++next) {
+    if (shuffles_ && next + 1 < count) {
+      const std::size_t drawn = next + (random_() % (count - next));
+      std::swap(running_[next], running_[drawn]);
+    }
     ++turn_;
-    std::move(running_[next].first)(running_[next].second);
+    running_[next].resume();
   }
   running_.clear();
 }
@@ -88,11 +89,6 @@ void loop::skip(duration d) {
   arm(now());
 }
 
-void loop::add_timer(timer& t, time_point when) {
-  timers_.add(t, when);
-  if (simulated_ == nullptr && (!alarm_at_ || when < *alarm_at_)) arm(when);
-}
-
 // The alarm stays armed when its timer is removed: one spurious wake-up is cheaper than re-arming
 // the kernel for every command that is answered in time.
 void loop::arm(time_point when) {
@@ -100,10 +96,10 @@ void loop::arm(time_point when) {
   alarm_.expires_at(when - skipped_);
   alarm_.async_wait([this](const std::error_code& error) {
     if (error) return;
-    alarm_at_.reset();
+    alarm_at_ = time_point::max();
     timers_.fire_due(now());
     const auto next = timers_.earliest();
-    if (next && (!alarm_at_ || *next < *alarm_at_)) arm(*next);
+    if (next && *next < alarm_at_) arm(*next);
   });
 }
 

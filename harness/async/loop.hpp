@@ -14,12 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "harness/async/parking.hpp"
 #include "harness/async/task.hpp"
 #include "harness/async/timer_queue.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark {
+
+using executor = asio::io_context::executor_type;
 
 class loop {
  public:
@@ -52,11 +53,14 @@ class loop {
   task<void> sleep_until(time_point when);
   task<void> sleep_for(duration d) { return sleep_until(now() + d); }
 
-  // Lets everything else that is ready on this loop run first. (The result is always true.)
-  task<bool> yield();
+  // Lets everything else that is ready on this loop run first.
+  task<void> yield();
 
-  // Resumes a parked coroutine after the current one. On the loop's thread.
-  void resume(resumption parked, bool value);
+  // Resumes a suspended coroutine after the current one. On the loop's thread.
+  void resume(std::coroutine_handle<> suspended) {
+    ready_.push_back(suspended);
+    if (!posted_) post_ready();
+  }
 
   // Resumes those that are ready, within a handler that has more to tell: who is answered first
   // sends first, and no server idles until the last answer is read.
@@ -68,12 +72,16 @@ class loop {
   // times then differ from those of other loops, so use this only to abandon the loop's work.
   void skip(duration d);
 
-  void add_timer(timer& t, time_point when);
+  void add_timer(timer& t, time_point when) {
+    timers_.add(t, when);
+    if (when < alarm_at_ && simulated_ == nullptr) arm(when);
+  }
   void remove_timer(timer& t) { timers_.remove(t); }
 
  private:
   friend class scope;
   void arm(time_point when);
+  void post_ready();
   void run_ready();
   void run_simulated();
 
@@ -85,13 +93,12 @@ class loop {
   asio::basic_waitable_timer<std::chrono::steady_clock,
                              asio::wait_traits<std::chrono::steady_clock>, executor>
       alarm_;
-  std::optional<time_point> alarm_at_;
+  time_point alarm_at_ = time_point::max();
   // Coroutines ready to resume. One Asio handler runs all of them, because passing each through
   // Asio's queue would cost two mutexes apiece.
-  std::vector<std::pair<resumption, bool>> ready_;
+  std::vector<std::coroutine_handle<>> ready_;
   bool posted_ = false;  // that handler
-  std::vector<std::pair<resumption, bool>> running_;
-  std::vector<std::uint32_t> order_;  // of running_
+  std::vector<std::coroutine_handle<>> running_;
   bool shuffles_ = true;
   std::minstd_rand random_;
   std::size_t live_tasks_ = 0;

@@ -1,10 +1,20 @@
 #include "harness/async/scope.hpp"
 
-#include <asio/co_spawn.hpp>
+#include <asio/dispatch.hpp>
 #include <cassert>
 #include <utility>
 
 namespace lockmark {
+
+// A coroutine that starts at once and frees its own frame.
+struct scope::root {
+  struct promise_type : task_state, task_result<void> {
+    promise_type() = default;
+    root get_return_object() const { return {}; }
+    std::suspend_never initial_suspend() const noexcept { return {}; }
+    std::suspend_never final_suspend() const noexcept { return {}; }
+  };
+};
 
 scope::~scope() {
   assert(tasks_ == 0 || std::uncaught_exceptions() > 0);
@@ -13,11 +23,18 @@ scope::~scope() {
 void scope::spawn(task<void> t) {
   ++tasks_;
   ++loop_.live_tasks_;
-  asio::co_spawn(loop_.context_, std::move(t), [this](std::exception_ptr error) { ended(error); });
+  asio::dispatch(loop_.context_, [this, t = std::move(t)]() mutable { run(std::move(t)); });
 }
 
-void scope::ended(std::exception_ptr error) {
-  if (error && !first_failure_) first_failure_ = error;
+scope::root scope::run(task<void> t) {
+  const std::uint64_t first_turn = loop_.turn();
+  try {
+    co_await std::move(t);
+  } catch (...) {
+    if (!first_failure_) first_failure_ = std::current_exception();
+  }
+  // A caller that spawns and joins in a loop must not starve other tasks.
+  if (loop_.turn() == first_turn) co_await loop_.yield();
   --loop_.live_tasks_;
   if (--tasks_ == 0) empty_.set();
 }

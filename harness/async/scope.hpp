@@ -31,7 +31,8 @@ class scope {
   std::size_t size() const { return tasks_; }
 
  private:
-  void ended(std::exception_ptr error);
+  struct root;
+  root run(task<void> t);
 
   loop& loop_;
   signal empty_;

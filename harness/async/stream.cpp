@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <asio/buffer.hpp>
-#include <asio/redirect_error.hpp>
 #include <cerrno>
 #include <utility>
 
 #include "harness/async/resolver.hpp"
+#include "harness/async/socket_call.hpp"
 
 namespace lockmark {
 
@@ -45,7 +45,8 @@ task<std::error_code> stream::connect_to(tcp::endpoint where, time_point deadlin
   std::error_code error;
   const socket::endpoint_type peer{where};
   writing_.start(deadline);
-  co_await socket_.async_connect(peer, asio::redirect_error(use_task, error));
+  const auto start = [this, &peer](auto done) { socket_.async_connect(peer, done); };
+  co_await socket_call(error, start);
   writing_.stop();
   if (error) co_return writing_.explain(error);
   socket_.set_option(tcp::no_delay{true}, error);
@@ -113,8 +114,7 @@ task<std::error_code> stream::write_all(std::string_view bytes, time_point deadl
   // The deadline may come while a part that was written at once waits to be told of: it then finds
   // nothing to cancel.
   while (!bytes.empty() && !error && !writing_.rang()) {
-    const std::size_t written = co_await socket_.async_write_some(
-        asio::buffer(bytes), asio::redirect_error(use_task, error));
+    const std::size_t written = co_await write_socket(socket_, asio::buffer(bytes), error);
     bytes.remove_prefix(written);
   }
   writing_.stop();
@@ -126,9 +126,14 @@ task<std::error_code> stream::write_all(std::string_view bytes, time_point deadl
 // empty recv(2) of 0.2 us per reply. Waiting first costs an epoll_ctl(2) each, which is more.
 task<received> stream::read_some(std::span<char> room, time_point deadline) {
   received got;
+  const asio::mutable_buffer into{room.data(), room.size()};
+  if (deadline == without_waiting) {
+    got.bytes = socket_.read_some(into, got.error);
+    got.error = plain(got.error);
+    co_return got;
+  }
   reading_.start(deadline);
-  got.bytes = co_await socket_.async_read_some(asio::buffer(room.data(), room.size()),
-                                               asio::redirect_error(use_task, got.error));
+  got.bytes = co_await read_socket(socket_, into, got.error);
   reading_.stop();
   got.error = reading_.explain(got.error);
   co_return got;

@@ -25,6 +25,10 @@ struct received {
   std::size_t bytes = 0;  // > 0 unless there is an error
 };
 
+// With this deadline, a read returns what has already arrived, or else operation_would_block, and
+// the stream stays usable.
+inline constexpr time_point without_waiting = time_point::min();
+
 // At most one read and one write are in flight. After any error only close() and connect() are
 // useful: a missed deadline abandons both directions.
 class stream {

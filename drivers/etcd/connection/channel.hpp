@@ -136,7 +136,7 @@ class channel final : public std::enable_shared_from_this<channel> {
 
     // False: not connected. REQUIRES: called once.
     bool begin(std::string_view path, std::string_view request);
-    task<bool> ended_by(time_point deadline) { return ended_.wait_until(deadline); }
+    task<bool> ended_by(time_point deadline) { co_return co_await ended_.wait_until(deadline); }
     // REQUIRES: it has ended. Throws as channel::call does; token_ended is an answer, too. The raw
     // one does not throw.
     answer result() const;

@@ -98,7 +98,7 @@ class connection final : private socket_watch::listener {
   // those asked for. REQUIRES: one of these at a time.
   void send(const step& only);
   void send(std::initializer_list<step> together);
-  task<bool> ended(time_point deadline) { return ended_.wait_until(deadline); }
+  signal::waiter ended(time_point deadline) { return ended_.wait_until(deadline); }
   answer answered();
 
   // All of it, for a statement that is not prepared.

@@ -3,15 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <asio/bind_cancellation_slot.hpp>
-#include <asio/co_spawn.hpp>
 #include <cerrno>
 #include <utility>
 
 #include "drivers/redis/connection/multiplexer.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "harness/async/credentials.hpp"
-#include "harness/async/signal.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -27,30 +24,6 @@ struct refused_login : no_server {
 
 std::error_code too_many_clients() {
   return {EUSERS, std::system_category()};
-}
-
-task<void> receive_into(link& from, signal& started, received& got) {
-  started.set();
-  got = co_await from.receive(time_point::max());
-}
-
-// Returns what the kernel has already received, or operation_canceled if there is nothing. A read
-// with a past deadline would not do: it can report a closed connection as a timeout.
-task<received> receive_without_waiting(loop& l, link& from) {
-  received got{.error = std::make_error_code(std::errc::operation_canceled)};
-  signal started{l};
-  signal finished{l};
-  bool pending = true;
-  asio::cancellation_signal cancel;
-  asio::co_spawn(l.context(), receive_into(from, started, got),
-                 asio::bind_cancellation_slot(cancel.slot(), [&](const std::exception_ptr&) {
-                   pending = false;
-                   finished.set();
-                 }));
-  co_await started.wait();
-  if (pending) cancel.emit(asio::cancellation_type::terminal);
-  co_await finished.wait();
-  co_return got;
 }
 
 }  // namespace
@@ -110,8 +83,8 @@ task<void> link::close_if_stale() {
   if (lane_) co_return close();
   if (loop_.now() - last_received_ > longest_idle_time) close();
   while (is_open()) {
-    const received got = co_await receive_without_waiting(loop_, *this);
-    if (got.error == std::errc::operation_canceled) co_return;
+    const received got = co_await receive(without_waiting);
+    if (got.error == std::errc::operation_would_block) co_return;
     std::error_code error;
     feed(got, time_point::max(), error);
     // Anything but the replies that are due is a notice of disconnection.

@@ -6,12 +6,12 @@
 #include <asio/basic_socket_acceptor.hpp>
 #include <asio/basic_stream_socket.hpp>
 #include <asio/ip/tcp.hpp>
-#include <asio/redirect_error.hpp>
 #include <asio/write.hpp>
 #include <vector>
 
 #include "drivers/redis/redis.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/async/socket_call.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -40,9 +40,11 @@ class patient_server {
   task<void> let_in(std::size_t logins) {
     std::error_code error;
     for (std::size_t i = 0; i < logins && !error; ++i) {
-      socket client = co_await door_.async_accept(asio::redirect_error(use_task, error));
+      socket client(door_.get_executor());
+      const auto start = [this, &client](auto done) { door_.async_accept(client, done); };
+      co_await socket_call(error, start);
       std::array<char, 200> room;
-      if (!error) co_await client.async_read_some(asio::buffer(room), use_task);
+      if (!error) co_await read_socket(client, asio::buffer(room), error);
       waiting_.push_back(std::move(client));
       most_ = std::max(most_, waiting_.size());
       if (waiting_.size() == wanted_ || i + 1 == logins) answer_all();
