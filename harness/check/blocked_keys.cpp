@@ -14,17 +14,18 @@ constexpr std::uint8_t repeated_grants = 2;
 }  // namespace
 
 void blocked_keys::see(const event& e, bool draining) {
-  key_state& k = keys_[e.key];
   switch (e.kind) {
     case event_kind::began: attempts_[e.client] = {.began_ns = e.at_ns}; return;
     case event_kind::granted: return granted(e, draining);
     case event_kind::refused: return refused(e);
     case event_kind::ended: return ended(e);
     case event_kind::died: abandon(e); [[fallthrough]];
-    case event_kind::released:
+    case event_kind::released: {
+      key_state& k = keys_[e.key];
       if (k.holders > 0) --k.holders;
       k.released_ns = e.at_ns;
       return;
+    }
     case event_kind::answered:
       if (static_cast<answer>(e.token) != answer::done) abandon(e);
       return;

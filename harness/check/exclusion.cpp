@@ -23,7 +23,7 @@ void exclusion::granted(const event& e) {
   state.last_client = e.client;
   const hold entered{
       .client = e.client, .token = e.token, .granted_ns = e.at_ns, .shared = e.shared};
-  find_overlaps(state, entered, e.key);
+  if (!state.open.empty()) find_overlaps(state, entered, e.key);
   state.open.push_back(entered);
 }
 

@@ -62,6 +62,12 @@ class exclusion {
     std::vector<hold> open;        // usually none or one
     std::vector<violation> pairs;  // overlaps whose second end is not yet known
     std::uint32_t last_client = none;
+
+    void clear() {
+      open.clear();
+      pairs.clear();
+      last_client = none;
+    }
   };
   static constexpr std::uint32_t none = static_cast<std::uint32_t>(-1);
 

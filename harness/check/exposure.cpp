@@ -46,14 +46,15 @@ void exposure::count_chance(std::uint32_t key, key_state& state) {
 void exposure::count_answer(const event& e) {
   request& answered = requests_[e.client];
   key_state& key = keys_[e.key];
-  if (!answered.counted && taken_by_others(key, e.client)) count_chance(e.key, key);
+  if (!key.holders.empty() && !answered.counted && taken_by_others(key, e.client))
+    count_chance(e.key, key);
   answered.counted = false;  // the next try is another request
   leave(e.client);
 }
 
 void exposure::began(const event& e) {
   if (!looks_) return;
-  leave(e.client);  // a history that was cut may lack the end
+  if (requests_[e.client].place != none) leave(e.client);  // a cut history may lack the end
   std::vector<std::uint32_t>& under_way = keys_[e.key].under_way;
   requests_[e.client] = {e.key, static_cast<std::uint32_t>(under_way.size()), false, e.shared};
   under_way.push_back(e.client);

@@ -62,6 +62,11 @@ class exposure {
   struct key_state {
     std::vector<holder> holders;           // a client as often as it holds
     std::vector<std::uint32_t> under_way;  // requests that were not counted yet
+
+    void clear() {
+      holders.clear();
+      under_way.clear();
+    }
   };
   static constexpr std::uint32_t none = static_cast<std::uint32_t>(-1);
   struct request {

@@ -7,29 +7,26 @@ namespace lockmark::check {
 key_index::key_index(std::size_t keys, std::size_t most_dense, std::size_t sweep_every)
     : dense_keys_(keys <= most_dense ? keys : 0), sweep_every_(sweep_every), table_(16, absent) {}
 
-std::size_t key_index::place_of(std::uint32_t key) const {
-  const std::size_t mask = table_.size() - 1;
-  std::size_t place = (key * std::uint64_t{0x9e3779b97f4a7c15} >> 32U) & mask;
-  while (table_[place] != absent && entries_[table_[place]].key != key) place = (place + 1) & mask;
-  return place;
+std::uint32_t key_index::look_up(std::uint32_t key) {
+  last_key_ = key;
+  last_record_ = table_[place_of(key)];
+  if (last_record_ == absent) return add(key);
+  entries_[last_record_].is_recent = true;
+  return last_record_;
 }
 
-std::uint32_t key_index::look_up(std::uint32_t key) {
-  if (2 * entries_.size() >= table_.size()) rebuild(2 * table_.size());
-  std::uint32_t& record = table_[place_of(key)];
-  if (record == absent) {
-    if (unused_.empty()) {
-      unused_.push_back(static_cast<std::uint32_t>(entries_.size()));
-      entries_.emplace_back();
-    }
-    record = unused_.back();
-    unused_.pop_back();
-    invariant(!entries_[record].is_used, "a record belongs to one key");
-    ++added_;
+std::uint32_t key_index::add(std::uint32_t key) {
+  if (unused_.empty()) {
+    unused_.push_back(static_cast<std::uint32_t>(entries_.size()));
+    entries_.emplace_back();
+    if (2 * entries_.size() > table_.size()) rebuild(2 * table_.size());
   }
+  const std::uint32_t record = unused_.back();
+  unused_.pop_back();
+  invariant(!entries_[record].is_used, "a record belongs to one key");
+  ++added_;
   entries_[record] = {key, true, true};
-  last_key_ = key;
-  return last_record_ = record;
+  return last_record_ = table_[place_of(key)] = record;
 }
 
 void key_index::rebuild(std::size_t places) {

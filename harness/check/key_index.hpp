@@ -23,9 +23,9 @@ class key_index {
                      std::size_t sweep_every = max_dense_keys);
 
   // Adds the key if necessary.
-  std::uint32_t record_of(std::uint32_t key) {
-    if (dense_keys_ > 0) return key;
-    return key == last_key_ ? last_record_ : look_up(key);
+  [[gnu::always_inline]] std::uint32_t record_of(std::uint32_t key) {
+    if (key == last_key_) return last_record_;
+    return dense_keys_ > 0 ? key : look_up(key);
   }
   std::uint32_t find(std::uint32_t key) const {
     if (dense_keys_ > 0) return key;
@@ -54,7 +54,14 @@ class key_index {
   };
 
   std::uint32_t look_up(std::uint32_t key);
-  std::size_t place_of(std::uint32_t key) const;
+  std::uint32_t add(std::uint32_t key);
+  [[gnu::always_inline]] std::size_t place_of(std::uint32_t key) const {
+    const std::size_t mask = table_.size() - 1;
+    std::size_t place = (key * std::uint64_t{0x9e3779b97f4a7c15} >> 32U) & mask;
+    while (table_[place] != absent && entries_[table_[place]].key != key)
+      place = (place + 1) & mask;
+    return place;
+  }
   void rebuild(std::size_t places);
 
   std::size_t dense_keys_;

@@ -1,7 +1,7 @@
 // One check's part of each key's record; see key_index.hpp. A state never moves in memory.
 #pragma once
 
-#include <array>
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -21,20 +21,27 @@ template <class State>
 class key_map {
  public:
   explicit key_map(const shared_keys& keys) : index_(keys.index) {}
+  key_map(key_map&&) = default;
 
-  State& operator[](std::uint32_t key) const {
+  [[gnu::always_inline]] State& operator[](std::uint32_t key) const {
     const std::uint32_t record = index_->record_of(key);
-    while (record / page_size >= pages_.size()) pages_.push_back(std::make_unique<page>());
-    return *state_at(record);
+    if (record >= records_) [[unlikely]] {
+      grow_to(record);
+    }
+    return *by_record_[record];
   }
 
   // Null if the key has no state.
   State* find(std::uint32_t key) const { return state_at(index_->find(key)); }
 
-  // Copying a blank state, unlike moving one, lets the next key reuse the memory of its vectors.
+  // A state with vectors has a clear(), so that the next key can reuse their memory.
   void erase(std::uint32_t key) {
-    static const State blank{};
-    if (State* const state = find(key)) *state = blank;
+    State& state = (*this)[key];
+    if constexpr (requires { state.clear(); }) {
+      state.clear();
+    } else {
+      state = {};
+    }
   }
 
   // Calls visit(key, state) in no particular order. Some states may be blank.
@@ -46,16 +53,18 @@ class key_map {
   }
 
  private:
-  static constexpr std::uint32_t page_size = 64;
-  using page = std::array<State, page_size>;
-
   State* state_at(std::uint32_t record) const {
-    const std::size_t n = record / page_size;
-    return n < pages_.size() ? &(*pages_[n])[record % page_size] : nullptr;
+    return record < records_ ? by_record_[record] : nullptr;
+  }
+  [[gnu::noinline]] void grow_to(std::uint32_t record) const {
+    for (; records_ <= record; ++records_) by_record_.push_back(&states_.emplace_back());
   }
 
   std::shared_ptr<key_index> index_;
-  mutable std::vector<std::unique_ptr<page>> pages_;  // grows on first use, also by a reader
+  // These grow on first use, also by a reader.
+  mutable std::uint32_t records_ = 0;
+  mutable std::vector<State*> by_record_;
+  mutable std::deque<State> states_;
 };
 
 }  // namespace lockmark::check

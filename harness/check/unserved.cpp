@@ -257,7 +257,7 @@ void unserved_log::forget(std::uint32_t key) {
   const key_state& k = keys_[key];
   invariant(k.users == 0 && !k.is_wanted, "a key in use is never forgotten");
   forgotten_doubt_ns_ = std::max(forgotten_doubt_ns_, k.doubt_until_ns);
-  keep(k.unserved, unserved_scope::key);
+  if (k.unserved.open.length_ns() > prompt_ns) keep(k.unserved, unserved_scope::key);
   keys_.erase(key);
 }
 

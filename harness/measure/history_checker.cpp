@@ -102,7 +102,8 @@ void history_checker::forget_idle_keys() {
 }
 
 bool history_checker::see(const event& e) {
-  cross_edges(e.at_ns);
+  if (!in_window_ || e.at_ns >= window_.end_ns.load(std::memory_order_relaxed))
+    cross_edges(e.at_ns);
   seen_until_ns_ = e.at_ns;
   if (e.kind == event_kind::narrowed) {
     narrow(e.token);

@@ -100,16 +100,16 @@ key_fairness::~key_fairness() = default;
 key_fairness::key_fairness(key_fairness&&) noexcept = default;
 key_fairness& key_fairness::operator=(key_fairness&&) noexcept = default;
 
-void key_fairness::grant_contended(fairness_totals& totals, std::uint32_t client,
-                                   std::int64_t invoked_ns) {
+void key_fairness::grant_contended(fairness_totals& totals, std::int64_t number,
+                                   std::uint32_t client, std::int64_t invoked_ns) {
   if (!state_) state_ = std::make_unique<contended>(competitors_);
   contended& s = *state_;
   client_entry& entry = s.clients.at(client);
 
-  if (grants_ > 1 && client != s.owner) ++totals.owner_changes_;
+  if (number > 1 && client != s.owner) ++totals.owner_changes_;
   s.owner = client;
-  if (entry.grants > 0) totals.reacquire_.record(grants_ - entry.last_grant);
-  entry.last_grant = grants_;
+  if (entry.grants > 0) totals.reacquire_.record(number - entry.last_grant);
+  entry.last_grant = number;
   ++entry.grants;
   totals.bypass_.record(s.order.add(invoked_ns));
 
@@ -133,7 +133,11 @@ void key_fairness::grant_contended(fairness_totals& totals, std::uint32_t client
 
 void key_fairness::finish(fairness_totals& totals) {
   if (grants_ == 0) return;
-  if (state_) {
+  if (grants_ == 1 && competitors_ > 1) {
+    ++totals.grants_;
+    totals.jain_runs_ += jain(1, 1, competitors_);
+    totals.bypass_.record(0);
+  } else if (state_) {
     double squares = 0;
     state_->clients.for_each([&](const client_entry& entry) {
       squares += static_cast<double>(entry.grants) * static_cast<double>(entry.grants);
@@ -153,6 +157,7 @@ void key_fairness::finish(fairness_totals& totals) {
 }
 
 std::vector<key_fairness::share> key_fairness::shares() const {
+  if (grants_ == 1 && competitors_ > 1) return {{first_client_, 1}};
   std::vector<share> result;
   if (state_) {
     state_->clients.for_each([&](const client_entry& entry) {

@@ -74,8 +74,8 @@ class fairness_totals {
   histogram bypass_{2};
 };
 
-// The state of one key: 32 bytes, plus some kilobytes from the first grant on if there are several
-// competitors.
+// The state of one key: 40 bytes, plus some kilobytes from the second grant on if there are several
+// competitors. With many keys, most never get a second grant.
 class key_fairness {
  public:
   // `competitors`: how many clients compete for this key, at least 1. With one, every grant is
@@ -88,9 +88,14 @@ class key_fairness {
   // The next grant of this key. All stamps come from one clock. A client has one attempt at a time.
   void grant(fairness_totals& totals, std::uint32_t client, std::int64_t invoked_ns,
              std::int64_t granted_ns) {
-    ++grants_;
     totals.add_unfinished(granted_ns - invoked_ns);
-    if (competitors_ > 1) grant_contended(totals, client, invoked_ns);
+    if (++grants_ == 1) {
+      first_client_ = client;
+      first_invoked_ns_ = invoked_ns;
+    } else if (competitors_ > 1) {
+      if (grants_ == 2) grant_contended(totals, 1, first_client_, first_invoked_ns_);
+      grant_contended(totals, grants_, client, invoked_ns);
+    }
   }
 
   // Adds what is known only at the end (the run's Jain index) and resets the key. Call it once per
@@ -109,10 +114,13 @@ class key_fairness {
 
  private:
   struct contended;
-  void grant_contended(fairness_totals& totals, std::uint32_t client, std::int64_t invoked_ns);
+  void grant_contended(fairness_totals& totals, std::int64_t number, std::uint32_t client,
+                       std::int64_t invoked_ns);
 
   std::int64_t competitors_;
   std::int64_t grants_ = 0;
+  std::int64_t first_invoked_ns_ = 0;
+  std::uint32_t first_client_ = 0;
   std::unique_ptr<contended> state_;
 };
 
