@@ -109,7 +109,7 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
       }
     }
   }
-  if (is_no_redis(error)) throw no_server(sentence(on.where(), error));
+  if (error && is_no_redis(error)) throw no_server(sentence(on.where(), error));
   while (true) {
     // Not refusal::deadline: without a reply, nobody knows whether the server is there.
     if (error || until.is_exhausted(now)) co_return unavailable(error, treatment);

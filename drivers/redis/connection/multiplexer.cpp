@@ -103,8 +103,10 @@ void multiplexer::deliver(reply& r) {
   recipients_.pop_front();
   ++replies_;
   if (to.client->epoch_ != to.epoch) return;
-  to.client->inbox_.push_back(std::move(r));
-  to.client->arrived_.set();
+  lane& client = *to.client;
+  if (client.filled_ == client.inbox_.size()) client.inbox_.emplace_back();
+  client.inbox_[client.filled_++].take(r);
+  client.arrived_.set();
 }
 
 task<void> multiplexer::read_replies() {
@@ -150,8 +152,7 @@ void lane::close() {
 void lane::detach() {
   through_ = nullptr;
   ++epoch_;
-  inbox_.clear();
-  taken_ = 0;
+  filled_ = taken_ = 0;
 }
 
 void lane::back_off() const {
@@ -168,12 +169,9 @@ void lane::send(std::string_view bytes, std::size_t commands) {
 }
 
 bool lane::take(reply& into) {
-  if (inbox_.empty()) return false;
-  into = std::move(inbox_[taken_]);
-  if (++taken_ == inbox_.size()) {
-    inbox_.clear();
-    taken_ = 0;
-  }
+  if (filled_ == 0) return false;
+  into.take(inbox_[taken_]);
+  if (++taken_ == filled_) filled_ = taken_ = 0;
   return true;
 }
 
@@ -184,7 +182,7 @@ task<received> lane::receive(time_point deadline) {
     in_time = co_await arrived_.wait_until(deadline);
   }
   received got;
-  if (!inbox_.empty()) co_return got;
+  if (filled_ > 0) co_return got;
   if (!in_time) {
     got.error = std::make_error_code(std::errc::timed_out);
     if (is_open() && through_->replies_ != replies_at_send_) detach();

@@ -108,7 +108,8 @@ class lane {
   std::uint64_t epoch_ = 0;
   std::uint64_t replies_at_send_ = 0;
   signal arrived_;
-  std::vector<reply> inbox_;
+  std::vector<reply> inbox_;  // its elements are reused
+  std::size_t filled_ = 0;
   std::size_t taken_ = 0;
 };
 

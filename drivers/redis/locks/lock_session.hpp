@@ -154,9 +154,9 @@ class lock_session : public session {
   std::size_t places() const { return clients_.size(); }
   // The name of the request's lock. It stays valid until this is called for another key.
   const std::string& key(const request& r) const {
-    if (r.key != named_key_ || name_.empty()) {
+    if (r.key != named_key_) {
       named_key_ = r.key;
-      name_ = run_.stem;
+      name_.erase(run_.stem.size());
       run_.keys.append_name(name_, r.key);
     }
     return name_;
@@ -209,8 +209,8 @@ class lock_session : public session {
   std::optional<connection_pool> work_pool_;                       // connects when it is used
   std::deque<connection> workers_;             // by client, if there is such a pool
   std::shared_ptr<sentinel_watch> sentinels_;  // under Sentinel, while connected
-  mutable std::string name_;
-  mutable std::uint32_t named_key_ = 0;
+  mutable std::string name_ = run_.stem;
+  mutable std::optional<std::uint32_t> named_key_;
   std::vector<std::string> owners_;
   instance who_;  // until it is connected
 };

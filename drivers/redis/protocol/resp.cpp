@@ -1,7 +1,8 @@
 #include "drivers/redis/protocol/resp.hpp"
 
 #include <algorithm>
-#include <cstring>
+#include <array>
+#include <span>
 #include <utility>
 
 namespace lockmark::redis {
@@ -12,9 +13,14 @@ constexpr std::string_view line_end = "\r\n";
 // The shortest value is "+\r\n".
 constexpr std::size_t shortest_value = 3;
 
-char* put_header(char* at, char mark, std::size_t number) {
+inline char* put_header(char* at, char mark, std::size_t number) {
   *at++ = mark;
-  at = std::to_chars(at, at + number_room, number).ptr;
+  if (number < 100) {
+    if (number >= 10) *at++ = static_cast<char>('0' + (number / 10));
+    *at++ = static_cast<char>('0' + (number % 10));
+  } else {
+    at = std::to_chars(at, at + number_room, number).ptr;
+  }
   *at++ = '\r';
   *at++ = '\n';
   return at;
@@ -28,35 +34,39 @@ std::optional<std::int64_t> number_of_line(std::string_view text) {
 
 }  // namespace
 
+// The command is assembled on the stack, because each call to a string costs more than a word does.
 void append_command(std::string& out, const argument* arguments, std::size_t count) {
-  std::size_t most = 1 + number_room + 2;
-  for (std::size_t i = 0; i < count; ++i) {
-    most += 1 + number_room + 2 + arguments[i].text().size() + 2;
-  }
-  const std::size_t before = out.size();
-  out.resize(before + most);
-  char* at = put_header(out.data() + before, '*', count);
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::string_view text = arguments[i].text();
+  constexpr std::size_t usual_size = 400;
+  constexpr std::size_t framing = 1 + number_room + (2 * line_end.size());
+  std::array<char, usual_size + framing> room;
+  char* at = put_header(room.data(), '*', count);
+  const auto used = [&] { return static_cast<std::size_t>(at - room.data()); };
+  for (const argument& each : std::span(arguments, count)) {
+    const std::string_view text = each.text();
     at = put_header(at, '$', text.size());
-    if (!text.empty()) std::memcpy(at, text.data(), text.size());
-    at += text.size();
+    if (used() + text.size() <= usual_size) {
+      at = std::copy(text.begin(), text.end(), at);
+    } else {
+      out.append(room.data(), used()).append(text);
+      at = room.data();
+    }
     *at++ = '\r';
     *at++ = '\n';
   }
-  out.resize(static_cast<std::size_t>(at - out.data()));
+  out.append(room.data(), used());
 }
 
 std::string_view word_of(std::string_view command, int n) {
-  auto at = command.find('$');
-  while (true) {
+  std::size_t at = 0;
+  while (at < command.size() && command[at] != '$') ++at;
+  while (at < command.size() && command[at] == '$') {
     std::size_t size = 0;
-    std::from_chars(command.data() + at + 1, command.data() + command.size(), size);
-    const auto begin = command.find("\r\n", at) + 2;
-    if (n-- == 0) return command.substr(begin, size);
-    at = begin + size + 2;
-    if (at >= command.size() || command[at] != '$') return {};
+    while (command[++at] != '\r') size = (10 * size) + static_cast<std::size_t>(command[at] - '0');
+    at += line_end.size();
+    if (n-- == 0) return command.substr(at, size);
+    at += size + line_end.size();
   }
+  return {};
 }
 
 bool reply::is_error(std::string_view word) const {
@@ -80,7 +90,30 @@ void reply_parser::feed(std::string_view bytes) {
   unread_.append(bytes);
 }
 
+// Nearly every reply to a lock's command is a single digit, OK or nil.
 reply_parser::state reply_parser::next(reply& into) {
+  if (text_ != nullptr || !open_.empty()) return next_of_any_kind(into);
+  const std::string_view rest{unread_.data() + at_, unread_.size() - at_};
+  const auto found = [&](reply::kind what, int number, std::size_t length) {
+    into.what = what;
+    into.number = number;
+    into.text.clear();
+    if (!into.parts.empty()) into.parts.clear();
+    at_ += length;
+    return state::whole;
+  };
+  if (rest.size() >= 4 && rest[0] == ':' && rest[1] >= '0' && rest[1] <= '9' && rest[2] == '\r' &&
+      rest[3] == '\n') {
+    return found(reply::kind::integer, rest[1] - '0', 4);
+  }
+  if (rest.starts_with("$-1\r\n")) return found(reply::kind::nil, 0, 5);
+  if (!rest.starts_with("+OK\r\n")) return next_of_any_kind(into);
+  found(reply::kind::status, 0, 5);
+  into.text += "OK";
+  return state::whole;
+}
+
+reply_parser::state reply_parser::next_of_any_kind(reply& into) {
   if (failed_ != state::whole) return failed_;
   do {
     const state s = text_ != nullptr ? read_text() : read_value();

@@ -65,6 +65,14 @@ struct reply {
   // An error that begins with this word: "NOSCRIPT No matching script".
   bool is_error(std::string_view word) const;
 
+  // Like a move assignment, but cheaper for the usual replies, which have no text and no parts.
+  [[gnu::always_inline]] void take(reply& from) {
+    what = from.what;
+    number = from.number;
+    if (!text.empty() || !from.text.empty()) text = std::move(from.text);
+    if (!parts.empty() || !from.parts.empty()) parts = std::move(from.parts);
+  }
+
   kind what = kind::nil;
   std::int64_t number = 0;   // integer
   std::string text;          // status, error, text
@@ -106,6 +114,7 @@ class reply_parser {
     std::size_t missing;  // elements that have not begun
   };
 
+  state next_of_any_kind(reply& into);
   state read_value();
   state read_header(reply& r, char mark, std::string_view line);
   state begin_text(reply& r, std::string_view digits);
