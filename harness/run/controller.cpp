@@ -31,6 +31,8 @@ constexpr int ticks_per_progress = 20;
 constexpr int ticks_per_warmup_sample = 10;
 // Warm-up that does not settle is cut off here, as a multiple of the requested length.
 constexpr int longest_warmup = 3;
+// The throughput must be level for as long as the requested warm-up, up to this time.
+constexpr duration longest_level_time = 5s;
 
 // Some backends remove each key with a request of its own.
 duration wipe_timeout(const config::job& job) {
@@ -256,19 +258,26 @@ task<void> run_controller::warm_up(result& r) {
   if (is_fixed) open_window(r, went_ + job_.warmup, !starts_at_once);
   if (starts_at_once) went_ = from_ns(window_.start_ns.load());
   pool_.go(went_);
+  const auto window = std::max(stats::shortest_warmup_window,
+                               static_cast<std::size_t>(std::min(job_.warmup, longest_level_time) /
+                                                        (ticks_per_warmup_sample * tick_length)));
+  const bool waits_to_settle = !is_fixed && setup_.pacer == nullptr && !blocks_.finish;
+  bool settled = !waits_to_settle;
   std::vector<double> rates;
   std::int64_t before = 0;
+  time_point sampled_at = went_;
   while (!must_stop_warming_up()) {
     const duration elapsed = loop_.now() - went_;
-    const bool settled =
-        is_fixed || setup_.pacer != nullptr || blocks_.finish || stats::warmup_ended(rates);
     if (elapsed >= job_.warmup && (settled || elapsed >= longest_warmup * job_.warmup)) break;
     co_await next_tick();
     run_tick(phase::warming_up, went_);
-    if (ticks_ % ticks_per_warmup_sample != 0) continue;
+    const time_point now = loop_.now();
+    if (!waits_to_settle || ticks_ % ticks_per_warmup_sample != 0 || now <= sampled_at) continue;
     const std::int64_t granted = collector_->sum(&gauges::granted);
-    rates.push_back(static_cast<double>(granted - before));
+    rates.push_back(static_cast<double>(granted - before) / to_seconds(now - sampled_at));
     before = granted;
+    sampled_at = now;
+    settled = stats::warmup_ended(rates, window);
   }
   r.warmup_s = std::chrono::duration<double>(loop_.now() - went_).count();
 }

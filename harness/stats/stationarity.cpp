@@ -104,27 +104,12 @@ trend find_trend(std::span<const double> series, double interval_s) {
   return result;
 }
 
-bool warmup_ended(std::span<const double> series, std::size_t window, double tolerance) {
-  if (window < 3 || series.size() < window) return false;
-  const auto last = series.last(window);
-  const auto n = static_cast<double>(window);
-  double mean = 0;
-  for (double value : last) mean += value / n;
-  const double middle = (n - 1) / 2;
-  double products = 0, squares = 0;
-  for (std::size_t i = 0; i < window; ++i) {
-    const double x = static_cast<double>(i) - middle;
-    products += x * (last[i] - mean);
-    squares += x * x;
-  }
-  const double slope = products / squares;
-  if (std::abs(slope) * (n - 1) <= tolerance * std::abs(mean)) return true;
-  double residuals = 0;
-  for (std::size_t i = 0; i < window; ++i) {
-    const double r = last[i] - mean - slope * (static_cast<double>(i) - middle);
-    residuals += r * r;
-  }
-  return std::abs(slope) <= 2 * std::sqrt(residuals / (n - 2) / squares);
+bool warmup_ended(std::span<const double> series, std::size_t window) {
+  if (series.size() < window) return false;
+  // With one minute for the whole window, the slope is the change over the window.
+  const trend found = find_trend(series.last(window), 60 / static_cast<double>(window - 1));
+  return found.p_value >= warmup_alpha ||
+         std::abs(found.slope_percent_per_min) <= 100 * largest_change;
 }
 
 }  // namespace lockmark::stats

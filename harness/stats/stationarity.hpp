@@ -32,9 +32,12 @@ constexpr double largest_change = 0.05;
 // that the cost (all pairs of values) is bounded.
 trend find_trend(std::span<const double> series, double interval_s);
 
-// The rule that ends warm-up, evaluated after every interval: over the last `window` values, a
-// straight line changes by at most `tolerance` of their mean, or by no more than its own noise (two
-// standard errors). The caller sets the shortest and longest time. `window` >= 3.
-bool warmup_ended(std::span<const double> series, std::size_t window = 5, double tolerance = 0.05);
+// Ending a warm-up too early costs more than prolonging it, so weaker evidence of a trend counts.
+constexpr double warmup_alpha = 0.1;
+constexpr std::size_t shortest_warmup_window = 5;
+
+// Whether the last `window` values have no trend that is both significant and large. The caller
+// asks after every interval, and sets the shortest and longest time. REQUIRES: `window` >= 4.
+bool warmup_ended(std::span<const double> series, std::size_t window = shortest_warmup_window);
 
 }  // namespace lockmark::stats
