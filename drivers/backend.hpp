@@ -43,6 +43,8 @@ struct backend {
   std::string_view program_argument{};  // a part of their command line, if the name is not enough
   bool keeps_data = true;               // across a restart, by default
   bool shares_connection = false;       // the meaning of `connections: auto`
+  bool starts_cold = false;             // a new server needs seconds of load to reach its speed
+  std::string_view unlogged_locks{};    // patterns of the locks whose cycles write nothing to disk
 
   std::string_view default_locks{};     // a job that names no lock gets the first one that suits it
   std::string_view table_locks{};       // in a table for which no locks are named

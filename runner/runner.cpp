@@ -255,7 +255,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   executed done = execute_unless_silent(where, std::move(request));
   line_.reset();
   if (done.sent_to_gate) return done;
-  metrics_.add_run(plan.row, plan.repetition, done.written, &done.result);
+  if (!plan.is_trial) metrics_.add_run(plan.row, plan.repetition, done.written, &done.result);
   record(plan, done.written);
   return done;
 }
@@ -286,7 +286,7 @@ std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
   folder_.require_same_client(*best, plan.job);
   ledger_.begin();
   ledger_.note_load();
-  metrics_.add_run(plan.row, plan.repetition, *best);
+  if (!plan.is_trial) metrics_.add_run(plan.row, plan.repetition, *best);
   last_run_ended_ = now();
   return best;
 }

@@ -33,6 +33,7 @@ struct planned_run {
   std::uint64_t repetition = 0;
   std::string scenario;
   config::job job;
+  bool is_trial = false;  // it only helps to plan other runs, so no metric keeps its results
 };
 
 class runner {

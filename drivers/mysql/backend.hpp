@@ -51,6 +51,7 @@ inline constexpr backend backend_description{
     .make_parser = framing::make_mysql_parser,
     .local_servers = local::mysql_servers,
     .programs = "mysqld mariadbd proxysql",
+    .unlogged_locks = "mysql/for_update mysql/get_lock",
     .default_locks = "mysql/for_update mysql/get_lock",
     .table_locks = "mysql/for_update mysql/optimistic_version",
     .table_variants =

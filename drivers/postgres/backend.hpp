@@ -55,6 +55,7 @@ inline constexpr backend backend_description{
     .make_parser = framing::make_postgres_parser,
     .local_servers = local::postgres_servers,
     .programs = "postgres postmaster pgbouncer",
+    .unlogged_locks = "postgres/advisory*",
     .default_locks = "postgres/advisory",
     .table_locks = "postgres/advisory",
     .table_variants =

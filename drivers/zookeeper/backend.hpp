@@ -49,6 +49,7 @@ inline constexpr backend backend_description{
     .programs = "java",
     .program_argument = "org.apache.zookeeper.server",
     .shares_connection = true,
+    .starts_cold = true,
     .default_locks = "zookeeper/sequential zookeeper/write",
     .table_locks = "zookeeper/sequential",
     .table_variants =

@@ -28,10 +28,8 @@ void check_peak(const row& one_client, row& peak) {
   const message why{
       "peak_below_one_client",
       {name_with_options(peak), cell_text(tps, peak["tps"]), cell_text(tps, one_client["tps"])}};
-  peak.reasons.push_back(why);
+  peak.mark_low_peak(why);
   peak.obligations.refute(verdicts::kind::advisory, why);
-  if (!peak.bound) peak.affected = {.from_quantile = HUGE_VAL};
-  peak.bound = peak.affected.throughput = true;
 }
 
 // Whether the row is clearly behind the best of its scenario, and could have been clearly ahead.

@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/cause.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/text.hpp"
 #include "harness/verdict/run_ledger.hpp"
@@ -138,6 +139,23 @@ void read_progress_and_errors(const json& verdict, row& r) {
   r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
 }
 
+utilization utilization_of(const json& content) {
+  constexpr double queuing_threads = 0.5;
+  const auto share = [&content](const char* name) {
+    return real_of(look(content, {"verdict", "bottleneck", name}));
+  };
+  const auto own = [&content](const char* name) {
+    return real_of(look(content, {"harness", name}));
+  };
+  const double cores = std::max(1.0, real_of(look(content, {"provenance", "host", "cores"})));
+  return {
+      .server_cpu = share("server_cpu_share"),
+      .server_disk = share("server_fsync_share"),
+      .load_thread = std::max(own("busiest_worker_share"), own("proxies_share")),
+      .scarce_cores = own("run_queue_cores") < queuing_threads ? 0 : own("cpu_cores_used") / cores,
+      .client_queues = share("key_wait_share") + share("pool_wait_share")};
+}
+
 row read_row(const json& content) {
   const json& run = content.at("run");
   const json& verdict = content.at("verdict");
@@ -149,6 +167,9 @@ row read_row(const json& content) {
     r.values[i] = read_figure(figures()[i], content);
   }
   r.connections = run.value("connections", "auto");
+  r.clients = whole_count(run.at("instances")) * whole_count(run.at("clients_per_instance"));
+  r.has_one_client_per_instance = run.at("clients_per_instance") == 1;
+  r.busy = utilization_of(content);
   r.safety_class = verdict.at("safety_class");
   r.durability = durability_of(content);
   r.at_rate = run.at("loop") != "closed";
@@ -216,6 +237,12 @@ std::uint64_t row::samples() const {
 
 bool row::failed() const {
   return stuck() || (*this)["violations"].value.value_or(0) > 0;
+}
+
+void row::mark_low_peak(const message& why) {
+  reasons.push_back(why);
+  if (!bound) affected = {.from_quantile = HUGE_VAL};
+  bound = affected.throughput = true;
 }
 
 void row::add_obligations(const verdicts::ledger& of_run) {

@@ -35,6 +35,25 @@ struct operation_row {
   reading granted_p50{};
 };
 
+// How busy the parts of the system were. Each is a share, and 0 if it is unknown.
+struct utilization {
+  double server_cpu = 0;
+  double server_disk = 0;
+  double load_thread = 0;  // the busiest one
+  double scarce_cores =
+      0;  // of the machine's cores, what lockmark used while threads queued for one
+  double client_queues = 0;  // of the attempts' time, the wait for keys and pooled connections
+};
+
+// One short run of the search for the number of clients with the most TPS.
+struct peak_trial {
+  std::uint64_t clients = 0;
+  std::string run{};  // empty if it could not be made
+  reading tps{};
+  reading p50{};
+  bool is_usable = false;  // it is valid, and nearly all its attempts succeeded
+};
+
 struct row {
   std::string run;                // the folder's name
   std::vector<std::string> runs;  // of several that were made one row; else empty
@@ -51,6 +70,13 @@ struct row {
   std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
   std::string connections;   // empty if no mode applies
   std::string reimplements;  // "Redisson" if the lock imitates that library; row_of leaves it empty
+  std::uint64_t clients = 0;
+  bool has_one_client_per_instance = false;
+  // Unset if unknown; row_of leaves them unset.
+  std::optional<bool> is_pipelined;
+  std::optional<bool> syncs_to_disk;
+  utilization busy;
+  std::vector<peak_trial> trials;  // by their clients; empty if there was no search
   std::string safety_class;
   std::string durability;  // of its servers' data, as these are set; empty: not known
   bool at_rate = false;  // attempts arrived by a rate: the speed is in the waits, not in the grants
@@ -106,6 +132,9 @@ struct row {
 
   verdicts::verdict verdict() const { return verdicts::conclude(obligations); }
   verdicts::lock_state lock_state() const { return verdicts::lock_state_of(obligations); }
+
+  // Shows the TPS as a lower bound.
+  void mark_low_peak(const message& why);
 
   // Records a run that is not in the medians. After an error, the row is no longer valid.
   void add_obligations(const verdicts::ledger& of_run);

@@ -44,29 +44,15 @@ config::job latency_job(const config::job& of) {
 // the failure.
 duration measure_idle_latency(const catalogue& known, resolved_target& where,
                               const run_request& of) {
-  std::error_code ignored;
-  std::string folder = (std::filesystem::temp_directory_path(ignored) / "lockmark-XXXXXX").string();
-  if (mkdtemp(folder.data()) == nullptr) return {};
   run_request request;
   request.job = latency_job(of.job);
-  request.runs = folder;
   request.from = of.from;
   request.host = of.host;
   request.probes = of.probes;
-  duration latency{};
-  try {
-    const run::interval totals = execute(known, where, std::move(request)).result.totals;
-    const auto median = [&](run::series s) { return duration{totals[s].value_at_quantile(0.5)}; };
-    latency =
-        median(run::series::service) + median(run::series::release) + median(run::series::pipe);
-  } catch (const no_server&) {
-    std::filesystem::remove_all(folder, ignored);
-    throw;
-  } catch (const std::runtime_error&) {
-    latency = {};
-  }
-  std::filesystem::remove_all(folder, ignored);
-  return latency;
+  const std::optional<run::result> r = execute_unsaved(known, where, std::move(request));
+  if (!r) return {};
+  const auto median = [&](run::series s) { return duration{r->totals[s].value_at_quantile(0.5)}; };
+  return median(run::series::service) + median(run::series::release) + median(run::series::pipe);
 }
 
 // Latency grows under load. Rounding gives repeated runs the same number of clients.

@@ -309,4 +309,23 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
       e, s, local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options));
 }
 
+std::optional<run::result> execute_unsaved(const catalogue& known, resolved_target& where,
+                                           run_request e) {
+  std::error_code ignored;
+  std::string folder = (std::filesystem::temp_directory_path(ignored) / "lockmark-XXXXXX").string();
+  if (mkdtemp(folder.data()) == nullptr) return std::nullopt;
+  e.runs = folder;
+  std::optional<run::result> result;
+  try {
+    result = execute(known, where, std::move(e)).result;
+  } catch (const no_server&) {
+    std::filesystem::remove_all(folder, ignored);
+    throw;
+  } catch (const std::runtime_error&) {
+    result.reset();
+  }
+  std::filesystem::remove_all(folder, ignored);
+  return result;
+}
+
 }  // namespace lockmark::cli

@@ -61,6 +61,11 @@ struct executed {
 // Throws usage_error, no_server or local::start_error if nothing was measured.
 executed execute(const catalogue& known, resolved_target& where, run_request e);
 
+// The same for a preparatory run, whose folder is removed. Throws no_server, and returns nothing
+// after any other error.
+std::optional<run::result> execute_unsaved(const catalogue& known, resolved_target& where,
+                                           run_request e);
+
 // The lock that the job names, or the usual one of the target, which the job then names. Throws
 // usage_error if it does not run there.
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);

@@ -1,6 +1,7 @@
 #include "runner/jobs/row_labels.hpp"
 
 #include "drivers/backends.hpp"
+#include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
 #include "runner/jobs/catalogue.hpp"
 
@@ -8,6 +9,12 @@ namespace lockmark::cli {
 
 report::row with_backend_labels(report::row r) {
   const std::string_view name = backend_of(r.lock);
+  // Only a built-in lock is known to write in its transactions.
+  const bool syncs_commits = r.durability == "each commit";
+  if (!r.durability.empty() && !(syncs_commits && r.is_external())) {
+    r.syncs_to_disk = (syncs_commits || r.durability == "each change") &&
+                      !matches_any(backends::of<&backend::unlogged_locks>(name), r.lock);
+  }
   if (name == "exec" || name == "memory" || name == "faulty") {
     r.connections.clear();
     return r;
@@ -15,6 +22,8 @@ report::row with_backend_labels(report::row r) {
   if (r.connections == "auto") {
     r.connections = backends::of<&backend::shares_connection>(name) ? "shared" : "per_client";
   }
+  if (!r.is_unmeasured())
+    r.is_pipelined = r.connections == "shared" && !r.has_one_client_per_instance;
   for (const backend& b : backends::all) {
     for (const std::string_view library : lockmark::split(b.libraries, ',')) {
       if (r.implementation.starts_with(library)) r.reimplements = library;

@@ -1,5 +1,6 @@
 lockmark_library(lm_table OPTIMIZE Og
-  SOURCES saved_table.cpp sweep_gaps.cpp table_lines.cpp table_maker.cpp table_record.cpp
+  SOURCES peak_search.cpp table_maker_peak.cpp warm_up.cpp
+    saved_table.cpp sweep_gaps.cpp table_lines.cpp table_maker.cpp table_record.cpp
     table_sweep.cpp targets_file.cpp comparison/changes.cpp comparison/comparison.cpp
     comparison/largest_changes.cpp comparison/overview.cpp comparison/side_by_side.cpp
     comparison/sweep.cpp comparison/sweep_verdicts.cpp
@@ -8,7 +9,7 @@ lockmark_library(lm_table OPTIMIZE Og
     rows/summary.cpp rows/table.cpp
   USES lm_runner)
 lockmark_test(table_unit_test
-  SOURCES sweep_test.cpp table_lines_test.cpp comparison/comparison_test.cpp
+  SOURCES peak_search_test.cpp sweep_test.cpp table_lines_test.cpp comparison/comparison_test.cpp
     comparison/side_by_side_test.cpp comparison/summary_test.cpp
     rows/closing_test.cpp rows/footnotes_test.cpp rows/language_test.cpp rows/names_test.cpp
     rows/pull_request_test.cpp rows/style_test.cpp rows/table_test.cpp

@@ -54,6 +54,8 @@ table_record table_in_index(const table_json& details, const std::filesystem::pa
     recorded_row& row = table.rows.emplace_back();
     for (const auto& [name, member] : row_texts) saved.at(name).get_to(row.*member);
     for (const table_json& name : saved.at("runs")) row.add(row.runs.size(), run_named(name, file));
+    for (const table_json& name : saved.value("trials", table_json()))
+      row.add_trial(run_named(name, file));
   }
   return table;
 }
@@ -145,11 +147,12 @@ nlohmann::ordered_json table_details(const table_record& table) {
         {{"title", title}, {"job", config::print_job(config::redacted(job))}});
   }
   for (const recorded_row& row : table.rows) {
-    if (row.runs.empty() && row.failure.empty()) continue;
+    if (!row.has_result()) continue;
     table_json& saved = details["rows"].emplace_back();
     for (const auto& [name, member] : row_texts) saved[name] = row.*member;
     saved["runs"] = table_json::array();
     for (const auto& [repetition, run] : row.runs) saved["runs"].push_back(run.run);
+    for (const auto& [clients, run] : row.trials) saved["trials"].push_back(run.run);
   }
   return details;
 }

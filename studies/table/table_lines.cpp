@@ -17,6 +17,7 @@
 #include "runner/servers/resolved_target.hpp"
 #include "studies/table/table_record.hpp"
 #include "studies/table/targets_file.hpp"
+#include "studies/table/warm_up.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -274,6 +275,11 @@ std::vector<std::string> defaults_of(const table_options& g, const table_line& l
   std::vector<std::string> set;
   if (g.scenarios.empty() && g.preset.empty()) set = lengths_of(l);
   if (!g.preset.empty()) set = {fmt::format("stop.samples={}", preset_samples), "floor=100ms"};
+  // On a hot key, holds limit the rate, so it is level at once.
+  if (g.scenarios.empty() && has_jvm_client(l) && l.scenario != report::hot_key_scenario &&
+      l.scenario != a_death) {
+    set.emplace_back("warmup=4s");
+  }
   if (g.scenarios.empty() && !g.full && l.scenario == report::hot_key_scenario) {
     set.emplace_back("cooldown=true");
   }
@@ -290,8 +296,8 @@ std::vector<std::string> defaults_of(const table_options& g, const table_line& l
 }
 
 config::job job_of(const table_options& g, const table_line& l, std::string_view form, double per_s,
-                   std::uint64_t repetition, std::vector<std::string> more_defaults) {
-  job_changes changes{.defaults = std::move(more_defaults), .repetition = repetition};
+                   std::uint64_t repetition, const std::vector<std::string>& more_defaults) {
+  job_changes changes{.repetition = repetition};
   const auto add = [&changes](const std::vector<std::string>& more) {
     changes.defaults.insert(changes.defaults.end(), more.begin(), more.end());
   };
@@ -299,6 +305,7 @@ config::job job_of(const table_options& g, const table_line& l, std::string_view
   if (l.client != nullptr) add(l.client->options);
   if (!l.option.empty()) add({"options." + l.option});
   add(defaults_of(g, l, form, per_s));
+  add(more_defaults);
   if (l.point != nullptr) changes.overrides = l.point->settings;
   return g.job(l.scenario).resolve(g, changes);
 }

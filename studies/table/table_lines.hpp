@@ -88,9 +88,10 @@ std::vector<table_line> lines_of(const catalogue& known, const table_options& g,
 // `per_s`: what the lock did in the row's scenario; only for a row with a load.
 std::vector<std::string> defaults_of(const table_options& g, const table_line& l,
                                      std::string_view form, double per_s);
-// The job of one run of a row. `more_defaults` precede those above. Throws usage_error and
+// The job of one run of a row. `more_defaults` override those above. Throws usage_error and
 // config_error.
 config::job job_of(const table_options& g, const table_line& l, std::string_view form, double per_s,
-                   std::uint64_t repetition = 0, std::vector<std::string> more_defaults = {});
+                   std::uint64_t repetition = 0,
+                   const std::vector<std::string>& more_defaults = {});
 
 }  // namespace lockmark::cli

@@ -13,9 +13,11 @@
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/next_step.hpp"
 #include "runner/servers/any_server.hpp"
+#include "studies/table/peak_search.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/saved_table.hpp"
 #include "studies/table/sweep_gaps.hpp"
+#include "studies/table/warm_up.hpp"
 #include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {
@@ -156,6 +158,8 @@ void table_maker::check_rows() {
       runs_in_all_ += given_.runs_a_row();
       recorded_row row = blank_row(t, l);
       row_names.insert(row.name());
+      for (auto n = fewest_peak_clients; n <= most_peak_clients; n *= 2)
+        row_names.insert(row.trial_name(n));
       row.lock_name = row.lock;  // as older versions named the row of a client
       if (l.client != nullptr) row_names.insert(row.name());
       lock_names.insert({row.lock, l.lock_name()});
@@ -258,6 +262,16 @@ std::optional<report::recorded_run> table_maker::resumed(const active_row& row, 
   return runner_.resumed(plan, given_.again);
 }
 
+executed table_maker::run_on_warm_servers(const active_row& row, const planned_run& plan) {
+  row.where->topology = row.target->name;
+  if (row.target->is_local() && chooses_warmup(given_) && warmed_.insert(row.target).second) {
+    warm_servers(context_, row.of, *row.where, progress_);
+  }
+  run_request request;
+  request.limits = limits_;
+  return runner_.measure(plan, *row.where, std::move(request));
+}
+
 // A failing row does not stop the others.
 bool table_maker::measure(active_row& row, std::uint64_t repetition) {
   const std::optional<double> per_s = row.of.load > 0 ? capacity_of(row) : 0;
@@ -267,20 +281,26 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
          "measured");
     return false;
   }
-  const planned_run plan{row.record->name(), repetition, row.of.title(),
-                         job_of(given_, row.of, row.where->form, *per_s, repetition, time_limit())};
+  planned_run plan{row.record->name(), repetition, row.of.title(),
+                   job_of(given_, row.of, row.where->form, *per_s, repetition, time_limit())};
+  const bool is_peak = searches_peak(row, plan.job);
+  if (is_peak && repetition == 0) resume_trials(row, plan.job);
   if (const auto earlier = resumed(row, plan)) {
     row.record->add(repetition, *earlier);
+    row.clients = row.record->runs.at(repetition).clients;
     return false;
   }
   try {
-    row.where->topology = row.target->name;
-    run_request request;
-    request.limits = limits_;
-    const executed done = runner_.measure(plan, *row.where, std::move(request));
-    row.record->add(repetition, done.written);
-    if (!done.result.why.empty()) {
-      runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done.result.why));
+    std::optional<executed> done;
+    if (is_peak && row.clients == 0) done = search_peak(row, plan.job);
+    if (is_peak) {
+      plan.job = job_of(given_, row.of, row.where->form, 0, repetition,
+                        peak_settings(plan.job, row.clients, false));
+    }
+    if (!done) done = run_on_warm_servers(row, plan);
+    row.record->add(repetition, done->written);
+    if (!done->result.why.empty()) {
+      runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done->result.why));
     }
     if (runner_.is_time_to_save()) save(false);
   } catch (const no_server& failure) {

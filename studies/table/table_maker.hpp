@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -32,6 +33,7 @@ class table_maker {
     resolved_target* where = nullptr;  // null if the servers did not start
     const named_target* target = nullptr;
     std::uint64_t rounds_done = 0;
+    std::uint64_t clients = 0;  // that the search for the peak chose, or a resumed run had
   };
 
   std::vector<table_line> lines(const named_target& t, std::string_view form) const;
@@ -42,6 +44,13 @@ class table_maker {
   void measure_group(std::span<const named_target> group);
   // Returns false if the run was resumed or skipped.
   bool measure(active_row& row, std::uint64_t repetition);
+  executed run_on_warm_servers(const active_row& row, const planned_run& plan);
+  bool searches_peak(const active_row& row, const config::job& job) const;
+  planned_run trial_plan(const active_row& row, const config::job& usual,
+                         std::uint64_t clients) const;
+  void resume_trials(active_row& row, const config::job& usual);
+  // Sets the row's clients. Returns a trial that ended early, which then counts as the row's run.
+  std::optional<executed> search_peak(active_row& row, const config::job& usual);
   std::optional<report::recorded_run> resumed(const active_row& row, planned_run plan);
   std::optional<double> capacity_of(const active_row& row) const;
   std::vector<std::string> time_limit() const;
@@ -57,6 +66,7 @@ class table_maker {
   std::vector<gate::threshold> limits_;  // of every run
   std::vector<named_target> targets_;
   inject::fault_needs needs_;  // of all scenarios, which share their servers
+  std::set<const named_target*> warmed_;
   table_record table_;
   std::deque<active_row> rows_;
   time_point began_ = runner_.now();

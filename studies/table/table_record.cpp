@@ -12,6 +12,8 @@
 #include "harness/report/verdict_view.hpp"
 #include "harness/run/run_job.hpp"
 #include "runner/jobs/row_labels.hpp"
+#include "studies/table/peak_search.hpp"
+#include "studies/table/rows/findings.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -64,6 +66,16 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   return clauses;
 }
 
+void add_trials(const recorded_row& of, report::row& to) {
+  for (const auto& [clients, run] : of.trials) {
+    to.trials.push_back(trial_of(run));
+    if (clients != to.clients && report::often_fails(run) && !report::often_fails(to)) {
+      to.reasons.push_back(
+          {"peak_trial_failed", {with_separators(clients), run.cell("success_rate")}});
+    }
+  }
+}
+
 }  // namespace
 
 std::string recorded_row::name() const {
@@ -76,11 +88,30 @@ void recorded_row::add(std::uint64_t repetition, const report::recorded_run& run
   cases.push_back(report::test_case_of(run));
 }
 
+std::string recorded_row::trial_name(std::uint64_t clients) const {
+  return fmt::format("{}, trial with {} clients", name(), clients);
+}
+
+const report::row& recorded_row::add_trial(const report::recorded_run& run) {
+  const report::row summary = report::row_of(run);
+  if (summary.failed()) cases.push_back(report::test_case_of(run));
+  return trials[summary.clients] = summary;
+}
+
+bool recorded_row::has_result() const {
+  return !cases.empty() || !runs.empty() || !failure.empty();
+}
+
 report::row table_record::merged(const recorded_row& of) const {
   std::vector<report::row> runs;
   runs.reserve(of.runs.size());
   for (const auto& [repetition, run] : of.runs) runs.push_back(run);
+  // A trial's values stay out of the medians, but a lock that failed in one has failed.
+  for (const auto& [clients, trial] : of.trials) {
+    if (trial.failed()) runs.emplace_back(trial).valid = false;
+  }
   report::row r = runs.empty() ? report::row{} : report::merged(std::move(runs));
+  add_trials(of, r);
   if (r.is_unmeasured()) {
     r.lock = of.lock;
     r.client_file = of.client_file;
@@ -116,9 +147,13 @@ report::row table_record::merged(const recorded_row& of) const {
 std::vector<report::row> table_record::checked_rows() const {
   std::vector<report::row> all;
   for (const recorded_row& row : rows) {
-    if (!row.runs.empty() || !row.failure.empty()) all.push_back(merged(row));
+    if (row.has_result()) all.push_back(merged(row));
   }
   report::cross_check(all, shape == report::layout::overview);
+  for (report::row& r : all) {
+    if (r.trials.empty() || !r.valid) continue;
+    if (const std::optional<message> why = doubt_about_peak(r)) r.mark_low_peak(*why);
+  }
   return all;
 }
 
@@ -129,6 +164,10 @@ report::comparison table_record::comparison() const {
   c.sweep_values = sweep_values;
   for (const auto& [title, job] : scenarios) {
     c.workloads.push_back({title, workload_clauses(job, sweep_key)});
+    const auto was_searched = [](const recorded_row& r) { return !r.trials.empty(); };
+    if (title == report::peak_scenario && std::ranges::any_of(rows, was_searched)) {
+      c.workloads.back().clauses.at(0) = {"load_best_clients", {}};
+    }
   }
   c.rows = checked_rows();
   const std::vector<std::string> topologies = distinct(c.rows, &report::row::topology);
@@ -147,7 +186,7 @@ report::output table_record::output(language in, bool wide) const {
   report::output result = report::output_of(comparison(), in, wide);
   const std::vector<report::row> checked = checked_rows();
   for (const recorded_row& row : rows) {
-    if (row.runs.empty() && row.failure.empty()) continue;
+    if (!row.has_result()) continue;
     const report::row& r = checked.at(result.cases.size());
     std::vector<report::test_case> cases = row.cases;
     if (!row.failure.empty()) {

@@ -31,10 +31,15 @@ struct recorded_row {
   std::string failure{};                        // why it could not be measured
   std::map<std::uint64_t, report::row> runs{};  // by repetition
   std::vector<report::test_case> cases{};
+  std::map<std::uint64_t, report::row> trials{};  // of the search for the peak, by their clients
 
   // "redis/lua contended at 5ms on redis"
   std::string name() const;
   void add(std::uint64_t repetition, const report::recorded_run& run);
+  std::string trial_name(std::uint64_t clients) const;
+  const report::row& add_trial(const report::recorded_run& run);
+  // Whether the table shows the row.
+  bool has_result() const;
 };
 
 struct table_record {

@@ -46,6 +46,9 @@ metric_change change_of(const row_pair& rows, const figure& f) {
   const reading& a = (*rows.a)[f.name];
   const reading& b = (*rows.b)[f.name];
   if (!a.value || !b.value) return {};
+  // Latency grows with the number of clients, and each search chooses its own.
+  const bool was_searched = !rows.a->trials.empty() || !rows.b->trials.empty();
+  if (was_searched && rows.a->clients != rows.b->clients && f.in != unit::rate) return {};
   metric_change change;
   if (*a.value > 0 && !a.censored && !b.censored) change.relative = *b.value / *a.value - 1;
   const std::optional<interval>& range_a = rows.a->interval_of(f);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/base/strings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
@@ -11,13 +12,14 @@ namespace lockmark::report {
 namespace {
 
 struct overview_column {
-  std::string_view group, scenario, metric;
+  std::string_view group, scenario, metric;  // no metric: the number of clients
   int drop_order = 0;       // in the brief form
   std::string_view head{};  // empty: the metric's own heading
 };
 
 constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
+    overview_column{"many keys", peak_scenario, "", 4, "clients"},
     overview_column{"1 client", latency_scenario, "p50", 3},
     overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
@@ -35,6 +37,10 @@ row_refs column_of(const std::vector<row_refs>& locks, std::string_view scenario
     if (const row* r = in_scenario(lock, scenario)) rows.push_back(r);
   }
   return rows;
+}
+
+sheet_cell clients_cell(const row* r) {
+  return {r == nullptr || r->clients == 0 ? "-" : with_separators(r->clients)};
 }
 
 sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
@@ -55,7 +61,8 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
     const row& first = *lock.front();
     std::vector<sheet_cell> cells{found.lock_cell(lock, name_with_options(first))};
     for (const overview_column& c : overview_columns) {
-      cells.push_back(found.metric_cell(in_scenario(lock, c.scenario), c.metric));
+      const row* const r = in_scenario(lock, c.scenario);
+      cells.push_back(c.metric.empty() ? clients_cell(r) : found.metric_cell(r, c.metric));
     }
     cells.push_back(found.safety_cell(lock));
     if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
@@ -76,6 +83,26 @@ sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& f
     add_throughput_point(in_scenario(lock, peak_scenario),
                          in_scenario(lock, of_hot_key ? hot_key_scenario : latency_scenario),
                          of_hot_key ? "p99" : "p50", chart.series.back());
+  }
+  return chart;
+}
+
+sheet_chart search_chart(const row_refs& peaks, const findings& found, bool of_tps, language in) {
+  const figure& f = known_figure(of_tps ? "tps" : "p50");
+  sheet_chart chart{
+      translated(of_tps ? "TPS versus clients" : "Latency versus clients", in),
+      {translated("clients", in), unit::number, {}, axis_kind::logarithmic},
+      {translated(of_tps ? "TPS on many keys" : "p50 latency on many keys", in), f.in}};
+  for (const row* peak : peaks) {
+    chart.series.push_back(found.series(*peak));
+    for (const peak_trial& t : peak->trials) {
+      const reading& y = of_tps ? t.tps : t.p50;
+      if (!t.is_usable || !y.value) continue;
+      const std::string clients = text_of({"load_clients", {with_separators(t.clients)}}, in);
+      chart.series.back().points.push_back(
+          {static_cast<double>(t.clients), *y.value,
+           text_of({"closing_in", {clients, cell_text(f, y)}}, in)});
+    }
   }
   return chart;
 }
@@ -102,6 +129,11 @@ void add_overview(const comparison& c, layout_parts& to) {
   found.add_notes(to);
   to.charts = {overview_chart(locks, found, false, to.in),
                overview_chart(locks, found, true, to.in)};
+  if (const row_refs peaks = column_of(locks, peak_scenario);
+      std::ranges::any_of(peaks, [](const row* r) { return !r->trials.empty(); })) {
+    for (const bool of_tps : {true, false})
+      to.charts.push_back(search_chart(peaks, found, of_tps, to.in));
+  }
 
   found.add_best(column_of(locks, peak_scenario), "tps", {"table_peak", {}}, to);
   found.add_best(column_of(locks, latency_scenario), "p50", {"table_latency", {}}, to);

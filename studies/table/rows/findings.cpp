@@ -249,7 +249,13 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   }
   const std::string& library = rows.front()->reimplements;
   if (!library.empty()) libraries_.push_back(library);
-  return {name + (library.empty() ? "" : "*") + (is_brief_ ? "" : numbered_.mark(messages))};
+  const bool pipelines = std::ranges::count(rows, true, &row::is_pipelined) > 0;
+  const bool syncs = std::ranges::count(rows, true, &row::syncs_to_disk) > 0;
+  has_pipelined_ = has_pipelined_ || pipelines;
+  has_synced_ = has_synced_ || syncs;
+  const std::string mode =
+      pipelines || syncs ? fmt::format(" ({}{})", pipelines ? "P" : "", syncs ? "D" : "") : "";
+  return {name + (library.empty() ? "" : "*") + mode + (is_brief_ ? "" : numbered_.mark(messages))};
 }
 
 void findings::add_brief_notes(layout_parts& to) const {
@@ -270,6 +276,10 @@ void findings::add_brief_notes(layout_parts& to) const {
 }
 
 void findings::add_notes(layout_parts& to) const {
+  std::vector<std::string> modes;
+  if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
+  if (has_synced_) modes.push_back(sentence_of({"table_synced", {}}, in_));
+  if (!modes.empty()) to.notes.push_back(joined(modes, {}, " "));
   if (const row_refs refusing = rows_where(rows_, mostly_refuses);
       !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {
     to.notes.push_back(sentence_of({"table_refusing_loses", {}}, in_));

@@ -107,6 +107,8 @@ class findings {
   std::set<std::string> tested_;
   footnotes numbered_;
   footnotes bound_causes_;
+  bool has_pipelined_ = false;
+  bool has_synced_ = false;
   bool has_bounds_ = false;
   bool has_timeouts_ = false;
   row_refs refused_;  // with a cell that shows "refused"

@@ -25,7 +25,8 @@ constexpr std::string_view csv_column_order =
     "complete,reasons,run,runs,tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
     "bound_metrics,connections,reimplementation,sweep,measured,name,client_file,safety_declared,"
     "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
-    "limits,granted_p50_ns,granted_p99_ns,late_grants,refused_metrics";
+    "limits,granted_p50_ns,granted_p99_ns,late_grants,refused_metrics,clients,pipelined,"
+    "syncs_to_disk";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {
@@ -66,6 +67,9 @@ record setup_fields(const row& r) {
   const verdicts::verdict v = r.verdict();
   fields.emplace_back("grade", name_of(v.is()));
   fields.emplace_back("headline", v.headline());
+  fields.emplace_back("clients", r.clients > 0 ? json(r.clients) : json());
+  fields.emplace_back("pipelined", r.is_pipelined ? json(*r.is_pipelined) : json());
+  fields.emplace_back("syncs_to_disk", r.syncs_to_disk ? json(*r.syncs_to_disk) : json());
   return fields;
 }
 
@@ -115,6 +119,14 @@ json operation_json(const operation_row& o) {
           {"granted_ns", {{"p50", value("p50", o.granted_p50)}}}};
 }
 
+json trial_json(const peak_trial& t) {
+  return {{"clients", t.clients},
+          {"tps", value_json(known_figure("tps"), t.tps)},
+          {"p50_ns", value_json(known_figure("p50"), t.p50)},
+          {"usable", t.is_usable},
+          {"run", t.run}};
+}
+
 void add_repeats(json& one, const row& r) {
   one["runs"] = r.runs;
   one["rank"] = r.rank ? json(*r.rank) : json();
@@ -153,6 +165,7 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     if (!r.sweep.empty()) one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);
     for (const operation_row& o : r.operations) one["operations"].push_back(operation_json(o));
+    for (const peak_trial& t : r.trials) one["peak_search"].push_back(trial_json(t));
     all.push_back(std::move(one));
   }
   return json_document(std::move(all), of_command);

@@ -1,0 +1,146 @@
+#include "studies/table/peak_search.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "drivers/backends.hpp"
+#include "harness/base/invariant.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/result/cause.hpp"
+#include "runner/jobs/catalogue.hpp"
+#include "studies/table/rows/findings.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using report::peak_trial;
+
+constexpr std::uint64_t client_factor = 4;
+// A smaller gain in TPS means that the curve is level.
+constexpr double notable_gain = 1.05;
+// More clients cost latency, so the fewest ones win that reach this share of the most TPS.
+constexpr double share_of_best = 0.98;
+// Clients move in waves, so a window can hold one cycle of each more or less than its share.
+constexpr std::uint64_t cycles_per_client_in_trial = 8;
+constexpr std::uint64_t cycles_per_client = 16;
+// A load thread that is busier than this keeps its server waiting at times.
+constexpr double busy_thread_share = 0.5;
+
+double usable_tps(const peak_trial& t) {
+  return t.is_usable ? t.tps.value.value_or(0) : 0;
+}
+
+// The TPS halfway from `best` to `near`, on a parabola over the logarithm of the clients.
+double tps_between(double far, double best, double near) {
+  return ((6 * best) + (3 * near) - far) / 8;
+}
+
+// Whether two trials show that more clients add nothing. A trial in which attempts fail shows too
+// little, because a server may limit its clients without being busy.
+bool levels_off(peak_trials trials) {
+  std::vector<double> tps;
+  for (const peak_trial& t : trials) {
+    if (t.is_usable) tps.push_back(usable_tps(t));
+  }
+  return tps.size() > 1 &&
+         tps.back() <= notable_gain * *std::max_element(tps.begin(), tps.end() - 1);
+}
+
+}  // namespace
+
+peak_trial trial_of(const report::row& run) {
+  return {run.clients, run.run, run["tps"], run["p50"],
+          (run.valid || run.only_noise) && !run.failed() && !report::often_fails(run)};
+}
+
+bool is_searchable(const config::job& job) {
+  return !job.arrives_by_rate() && job.faults.empty() &&
+         job.clients_in_all() == first_peak_clients && job.instances <= fewest_peak_clients;
+}
+
+std::uint64_t most_clients_for(const config::job& job, bool is_local) {
+  const connection_mode& mode = job.connections;
+  const bool shares = mode.is_shared() || (mode == connection_mode{} &&
+                                           backends::of<&backend::shares_connection>(job.lock));
+  const bool has_all_connections = shares || (mode.is_pool() && mode.pool_size <= job.clients);
+  const bool is_built_in = backend_of(job.lock) != "exec";
+  return is_local || (is_built_in && has_all_connections && job.work == work_pool::none)
+             ? most_peak_clients
+             : first_peak_clients;
+}
+
+std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients) {
+  if (trials.empty()) return first_peak_clients;
+  invariant(std::ranges::is_sorted(trials, {}, &peak_trial::clients), "trials are in order");
+  const auto best = std::ranges::max_element(trials, {}, usable_tps);
+  const bool is_first = best == trials.begin();
+  const bool is_last = best + 1 == trials.end();
+  const double tps = usable_tps(*best);
+  const double below = is_first ? 0 : usable_tps(*(best - 1));
+  const double above = is_last ? 0 : usable_tps(*(best + 1));
+  // The first trial always gets both neighbors, because a flat step may span a hill.
+  const double needed = best->clients == first_peak_clients ? 0 : notable_gain;
+  if (is_last && tps > needed * below && best->clients * client_factor <= most_clients) {
+    return best->clients * client_factor;
+  }
+  if (is_first && tps >= needed * above && best->clients > fewest_peak_clients) {
+    return best->clients / client_factor;
+  }
+  if (trials.size() < 2 || tps == 0) return std::nullopt;
+  const bool goes_up = above > below || (!is_last && above == 0);
+  const auto near = goes_up ? best + 1 : best - 1;
+  const auto [fewer, more] = std::minmax(best->clients, near->clients);
+  if (more < fewer * client_factor) return std::nullopt;
+  if (!near->is_usable) return tps > notable_gain * below ? std::optional(2 * fewer) : std::nullopt;
+  // At an end of the range, the far side is the one beyond the neighbor.
+  const bool is_end = is_first || is_last;
+  const double beyond = trials.size() > 2 && is_end ? usable_tps(*(near + (near - best))) : 0;
+  const double promised = is_end ? tps_between(beyond, usable_tps(*near), tps)
+                                 : tps_between(std::min(below, above), tps, usable_tps(*near));
+  return promised > tps / share_of_best ? std::optional(2 * fewer) : std::nullopt;
+}
+
+std::uint64_t best_clients(peak_trials trials) {
+  double most_tps = 0;
+  for (const peak_trial& t : trials) most_tps = std::max(most_tps, usable_tps(t));
+  if (most_tps == 0) return first_peak_clients;
+  const auto is_near_best = [&](const peak_trial& t) {
+    return usable_tps(t) >= share_of_best * most_tps;
+  };
+  return std::ranges::find_if(trials, is_near_best)->clients;
+}
+
+std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t clients,
+                                       bool is_trial) {
+  const std::uint64_t samples = is_trial
+                                    ? cycles_per_client_in_trial * clients
+                                    : std::max(usual.stop_samples, cycles_per_client * clients);
+  std::vector<std::string> set{fmt::format("load.clients={}", clients / usual.instances),
+                               fmt::format("stop.samples={}", samples)};
+  if (!is_trial) return set;
+  set.insert(set.end(), {"stop.duration=600ms", "floor=0s"});
+  if (backend_of(usual.lock) != "exec") set.emplace_back("warmup=70ms");
+  return set;
+}
+
+std::optional<message> doubt_about_peak(const report::row& peak) {
+  const report::utilization& busy = peak.busy;
+  const auto because = [](const char* id, double share) {
+    return message{id, {fmt::format("{:.0f}", 100 * share)}};
+  };
+  if (!levels_off(peak.trials))
+    return message{"peak_still_rising", {with_separators(peak.clients)}};
+  if (busy.server_cpu >= run::saturated_cpu_share || busy.server_disk >= run::saturated_fsync_share)
+    return std::nullopt;
+  if (peak.is_external()) return message{"peak_external_client", {}};
+  if (busy.load_thread > busy_thread_share) return because("peak_load_thread", busy.load_thread);
+  if (busy.scarce_cores > 1 - run::saturated_cpu_share)
+    return because("peak_scarce_cores", busy.scarce_cores);
+  if (busy.client_queues > run::notable_queue_share)
+    return because("peak_client_queues", busy.client_queues);
+  return std::nullopt;
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,46 @@
+// Finds the number of clients with which a lock has the most TPS.
+//
+// TPS rises with the clients, levels off, and may fall again. The search climbs that curve in short
+// trials, by factors of four from the job's own number, until the best trial has a neighbor on each
+// side. If a parabola through these three promises more, it also tries the number in between. The
+// table then measures the winner again, because the best of several noisy trials is too high.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "harness/config/job.hpp"
+#include "harness/report/row.hpp"
+
+namespace lockmark::cli {
+
+// The search tries powers of two in this range.
+inline constexpr std::uint64_t fewest_peak_clients = 4;
+inline constexpr std::uint64_t first_peak_clients = 64;
+inline constexpr std::uint64_t most_peak_clients = 1024;
+
+// In order of their clients.
+using peak_trials = std::span<const report::peak_trial>;
+
+report::peak_trial trial_of(const report::row& run);
+
+// Whether the number of clients is all that decides the job's load.
+bool is_searchable(const config::job& job);
+// On the user's server, more clients are tried only if they need no more connections.
+std::uint64_t most_clients_for(const config::job& job, bool is_local);
+
+// Nothing if the search has ended.
+std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients);
+std::uint64_t best_clients(peak_trials trials);
+
+// The job settings of a trial or a measurement. `usual` is the job without them.
+std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t clients,
+                                       bool is_trial);
+
+// Why the server may be faster than the row shows, or nothing if it was the limit.
+std::optional<message> doubt_about_peak(const report::row& peak);
+
+}  // namespace lockmark::cli
