@@ -31,13 +31,14 @@ class late_driver final : public driver {
 
 class simulated_run {
  public:
-  simulated_run(run::setup given, const json& world, simulated_clock& clock, std::uint32_t seed)
+  simulated_run(run::setup given, const json& world, simulated_clock& clock, std::uint32_t seed,
+                std::uint64_t& served)
       : setup_(std::move(given)),
         world_(world),
         workers_(static_cast<std::uint32_t>(std::max<std::uint64_t>(1, setup_.job.participants))),
         time_(clock, seed),
         main_(time_.add_process()),
-        server_(time_, world.at("locks").at(std::string(setup_.lock.name)), seed),
+        server_(time_, world.at("locks").at(std::string(setup_.lock.name)), seed, served),
         workload_(setup_.workload.make()),
         guard_(setup_.job, setup_.lock, setup_.holders),
         roles_{.job = setup_.job,
@@ -176,7 +177,7 @@ class simulated_machine final : public cli::machine {
 
   run::result measure(const run::setup& s) override {
     const std::uint32_t seed = (world_.at("seed").get<std::uint32_t>() * 1000) + runs_;
-    kept_.push_back(std::make_unique<simulated_run>(s, world_, clock_, seed));
+    kept_.push_back(std::make_unique<simulated_run>(s, world_, clock_, seed, served_));
     run::result r = kept_.back()->measure();
     if (kept_.back()->can_be_destroyed()) kept_.pop_back();
     return r;
@@ -186,6 +187,7 @@ class simulated_machine final : public cli::machine {
   const json& world_;
   simulated_clock clock_;
   std::uint32_t runs_ = 0;
+  std::uint64_t served_ = 0;
   std::vector<std::unique_ptr<simulated_run>> kept_;
 };
 

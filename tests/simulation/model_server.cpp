@@ -6,10 +6,14 @@ namespace lockmark::simulation {
 
 using faults::link_mode;
 
-model_server::model_server(scheduler& time, const json& settings, std::uint64_t seed)
+model_server::model_server(scheduler& time, const json& settings, std::uint64_t seed,
+                           std::uint64_t& served)
     : time_(time),
       rtt_(seconds_in(settings.at("rtt"))),
       service_(seconds_in(settings.at("service"))),
+      coherency_(settings.value("coherency", 0.0)),
+      cold_requests_(settings.value("cold_requests", 0.0)),
+      served_(served),
       order_(settings.at("order")),
       quota_(settings.at("quota")),
       shards_(settings.value("shards", 1)),
@@ -30,11 +34,22 @@ call& model_server::send(call next) {
     time_.at(time_.now() + failing, [&c] { finish(c, doubt::connection_lost); });
   } else {
     travel(c, [this, &c] {
-      busy_until_ = std::max(busy_until_, time_.now()) + service_;
-      time_.at(after_work(busy_until_), [this, &c] { execute(c); });
+      busy_until_ = std::max(busy_until_, time_.now()) + service_time();
+      time_.at(after_work(busy_until_), [this, &c] {
+        --queued_;
+        execute(c);
+      });
     });
   }
   return c;
+}
+
+duration model_server::service_time() {
+  constexpr double cold_penalty = 3;
+  const double cold =
+      cold_requests_ > 0 ? std::exp(-static_cast<double>(served_++) / cold_requests_) : 0;
+  const double factor = (1 + (coherency_ * queued_++)) * (1 + (cold_penalty * cold));
+  return std::chrono::duration_cast<duration>(factor * service_);
 }
 
 // Work with a period stalls the server. Other work is a step of every request.

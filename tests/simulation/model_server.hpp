@@ -44,7 +44,8 @@ class model_server {
  public:
   static constexpr std::uint32_t everyone = UINT32_MAX;
 
-  model_server(scheduler& time, const json& settings, std::uint64_t seed);
+  // `served`: the number of requests in earlier runs.
+  model_server(scheduler& time, const json& settings, std::uint64_t seed, std::uint64_t& served);
 
   // The defect's times count from here.
   void window_began(time_point at) { window_ = at; }
@@ -77,6 +78,7 @@ class model_server {
   void reply(call& c, outcome<nothing> how);
   static void finish(call& c, outcome<nothing> how);
   bool strikes(std::string_view kind, call& c);
+  duration service_time();
   time_point after_work(time_point at);
   bool exceeds_quota();
   void execute(call& c);
@@ -89,6 +91,10 @@ class model_server {
   scheduler& time_;
   const duration rtt_;
   const duration service_;
+  const double coherency_;      // each queued request adds this share to the service time
+  const double cold_requests_;  // a new server is slower, until it has served a few times this many
+  std::uint64_t& served_;
+  double queued_ = 0;
   const std::string order_;
   const double quota_;          // acquires per second; 0: none
   const std::uint32_t shards_;  // a fault of the server hits only the first

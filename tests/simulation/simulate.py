@@ -20,13 +20,15 @@ from pathlib import Path
 import command_oracle
 import generator
 import noisy_hosts
+import peaks
 import planted_causes
 from finding_oracle import EITHER, MUST
 from record import Record
 
 # These compare several commands with each other, and need no record of the calls.
 EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play_gate,
-               "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause}
+               "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
+               "peak": peaks.play_peak}
 
 
 def run_in_terminal(command, **options):
