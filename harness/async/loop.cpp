@@ -21,8 +21,7 @@ void loop::run() {
   const auto keep_alive = asio::make_work_guard(context_);
   while (live_tasks_ > 0) {
     context_.restart();
-    ++turn_;
-    context_.run_one();
+    context_.run();  // the end of the last task stops it
   }
 }
 
@@ -77,8 +76,7 @@ void loop::run_ready() {
       const std::size_t drawn = next + (random_() % (count - next));
       std::swap(running_[next], running_[drawn]);
     }
-    ++turn_;
-    running_[next].resume();
+    resume_now(running_[next]);
   }
   running_.clear();
 }

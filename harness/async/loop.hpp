@@ -62,6 +62,12 @@ class loop {
     if (!posted_) post_ready();
   }
 
+  // Resumes it at once, from a handler of this loop's context.
+  void resume_now(std::coroutine_handle<> suspended) {
+    ++turn_;
+    suspended.resume();
+  }
+
   // Resumes those that are ready, within a handler that has more to tell: who is answered first
   // sends first, and no server idles until the last answer is read.
   void resume_ready() {

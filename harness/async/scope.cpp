@@ -35,7 +35,7 @@ scope::root scope::run(task<void> t) {
   }
   // A caller that spawns and joins in a loop must not starve other tasks.
   if (loop_.turn() == first_turn) co_await loop_.yield();
-  --loop_.live_tasks_;
+  if (--loop_.live_tasks_ == 0) loop_.context_.stop();
   if (--tasks_ == 0) empty_.set();
 }
 

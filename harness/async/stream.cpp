@@ -46,7 +46,7 @@ task<std::error_code> stream::connect_to(tcp::endpoint where, time_point deadlin
   const socket::endpoint_type peer{where};
   writing_.start(deadline);
   const auto start = [this, &peer](auto done) { socket_.async_connect(peer, done); };
-  co_await socket_call(error, start);
+  co_await socket_call(loop_, error, start);
   writing_.stop();
   if (error) co_return writing_.explain(error);
   socket_.set_option(tcp::no_delay{true}, error);
@@ -114,7 +114,7 @@ task<std::error_code> stream::write_all(std::string_view bytes, time_point deadl
   // The deadline may come while a part that was written at once waits to be told of: it then finds
   // nothing to cancel.
   while (!bytes.empty() && !error && !writing_.rang()) {
-    const std::size_t written = co_await write_socket(socket_, asio::buffer(bytes), error);
+    const std::size_t written = co_await write_socket(loop_, socket_, asio::buffer(bytes), error);
     bytes.remove_prefix(written);
   }
   writing_.stop();
@@ -133,7 +133,7 @@ task<received> stream::read_some(std::span<char> room, time_point deadline) {
     co_return got;
   }
   reading_.start(deadline);
-  got.bytes = co_await read_socket(socket_, into, got.error);
+  got.bytes = co_await read_socket(loop_, socket_, into, got.error);
   reading_.stop();
   got.error = reading_.explain(got.error);
   co_return got;

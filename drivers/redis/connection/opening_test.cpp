@@ -24,7 +24,7 @@ class patient_server {
  public:
   patient_server(loop& l, std::size_t wanted, std::size_t logins)
       : tasks_(l), door_(l.context(), {asio::ip::address_v4::loopback(), 0}), wanted_(wanted) {
-    tasks_.spawn(let_in(logins));
+    tasks_.spawn(let_in(l, logins));
   }
   const std::string& url() const { return url_; }
   std::size_t most_waiting() const { return most_; }
@@ -37,14 +37,14 @@ class patient_server {
  private:
   using socket = asio::basic_stream_socket<tcp, executor>;
 
-  task<void> let_in(std::size_t logins) {
+  task<void> let_in(loop& l, std::size_t logins) {
     std::error_code error;
     for (std::size_t i = 0; i < logins && !error; ++i) {
       socket client(door_.get_executor());
       const auto start = [this, &client](auto done) { door_.async_accept(client, done); };
-      co_await socket_call(error, start);
+      co_await socket_call(l, error, start);
       std::array<char, 200> room;
-      if (!error) co_await read_socket(client, asio::buffer(room), error);
+      if (!error) co_await read_socket(l, client, asio::buffer(room), error);
       waiting_.push_back(std::move(client));
       most_ = std::max(most_, waiting_.size());
       if (waiting_.size() == wanted_ || i + 1 == logins) answer_all();

@@ -120,7 +120,8 @@ task<bool> relay::read_from_client(std::string& bytes, std::size_t total) {
   std::size_t filled = bytes.size();
   bytes.resize(total);
   while (filled < total && !error) {
-    const std::size_t count = co_await read_socket(client_, asio::buffer(bytes) + filled, error);
+    const std::size_t count =
+        co_await read_socket(loop_, client_, asio::buffer(bytes) + filled, error);
     filled += count;
   }
   co_return !error;
@@ -129,7 +130,7 @@ task<bool> relay::read_from_client(std::string& bytes, std::size_t total) {
 task<bool> relay::write_to_client(std::string_view bytes) {
   std::error_code error;
   while (!bytes.empty() && !error) {
-    const std::size_t count = co_await write_socket(client_, asio::buffer(bytes), error);
+    const std::size_t count = co_await write_socket(loop_, client_, asio::buffer(bytes), error);
     bytes.remove_prefix(count);
   }
   co_return !error;
@@ -139,7 +140,7 @@ task<void> relay::forward_requests() {
   std::string room(relay_buffer_bytes, '\0');
   std::error_code error;
   while (!error) {
-    const std::size_t count = co_await read_socket(client_, asio::buffer(room), error);
+    const std::size_t count = co_await read_socket(loop_, client_, asio::buffer(room), error);
     written_at_ = loop_.now();
     const std::string_view bytes(room.data(), count);
     if (!error) error = co_await server_.write_all(bytes, no_deadline);
