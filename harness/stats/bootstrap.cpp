@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 #include "harness/stats/confidence.hpp"
 #include "harness/stats/random.hpp"
@@ -28,19 +29,31 @@ class block_sums {
       const std::size_t first = r + 1 >= block ? r + 1 - block : 0;
       for (std::size_t b = first; b <= std::min(r, blocks_ - 1); ++b) add(rows[r], b);
     }
+    for (auto from = counts_.begin(); from != counts_.end(); from += std::ssize(values_)) {
+      std::partial_sum(from, from + std::ssize(values_), from);
+    }
   }
 
   std::size_t blocks() const { return blocks_; }
-  const std::vector<std::int64_t>& values() const { return values_; }
+  std::int64_t censored(std::size_t b) const { return censored_[b]; }
 
-  void add_block_to(std::size_t b, std::vector<std::int64_t>& counts,
-                    std::int64_t& censored) const {
-    const std::int64_t* source = counts_.data() + b * values_.size();
-    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += source[i];
-    censored += censored_[b];
+  // These take a resample as the numbers of its blocks.
+  std::int64_t granted(std::span<const std::size_t> drawn) const {
+    return values_.empty() ? 0 : count_up_to(drawn, values_.size() - 1);
+  }
+  std::int64_t value_at_rank(std::span<const std::size_t> drawn, std::int64_t rank) const {
+    return *std::ranges::partition_point(values_, [&](const std::int64_t& value) {
+      return count_up_to(drawn, static_cast<std::size_t>(&value - values_.data())) < rank;
+    });
   }
 
  private:
+  std::int64_t count_up_to(std::span<const std::size_t> drawn, std::size_t value) const {
+    std::int64_t sum = 0;
+    for (const std::size_t b : drawn) sum += counts_[(b * values_.size()) + value];
+    return sum;
+  }
+
   void add(const interval_bootstrap::row& row, std::size_t b) {
     std::int64_t* target = counts_.data() + b * values_.size();
     std::size_t i = 0;
@@ -53,7 +66,7 @@ class block_sums {
 
   std::size_t blocks_ = 0;
   std::vector<std::int64_t> values_;  // ascending
-  std::vector<std::int64_t> counts_;  // blocks_ x values_
+  std::vector<std::int64_t> counts_;  // blocks_ x values_, cumulative within each block
   std::vector<std::int64_t> censored_;
 };
 
@@ -62,23 +75,17 @@ namespace {
 // A censored quantile while sorting: above any value.
 constexpr std::int64_t beyond_ns = histogram::highest_ns * 2;
 
-// Reads quantiles in ascending order of rank off one resample.
-void read_quantiles(std::span<const double> quantiles, const std::vector<std::int64_t>& values,
-                    const std::vector<std::int64_t>& counts, std::int64_t censored,
+// Reads the quantiles of one resample.
+void read_quantiles(std::span<const double> quantiles, const block_sums& blocks,
+                    std::span<const std::size_t> drawn,
                     std::vector<std::vector<std::int64_t>>& results) {
-  std::int64_t granted = 0;
-  for (std::int64_t c : counts) granted += c;
-  if (granted + censored == 0) return;  // a stretch without attempts
+  const std::int64_t granted = blocks.granted(drawn);
+  std::int64_t attempts = granted;
+  for (const std::size_t b : drawn) attempts += blocks.censored(b);
+  if (attempts == 0) return;
   for (std::size_t k = 0; k < quantiles.size(); ++k) {
-    const std::int64_t rank = histogram::rank_of_quantile(quantiles[k], granted + censored);
-    if (rank > granted) {
-      results[k].push_back(beyond_ns);
-      continue;
-    }
-    std::int64_t seen = 0;
-    std::size_t i = 0;
-    while ((seen += counts[i]) < rank) ++i;
-    results[k].push_back(values[i]);
+    const std::int64_t rank = histogram::rank_of_quantile(quantiles[k], attempts);
+    results[k].push_back(rank > granted ? beyond_ns : blocks.value_at_rank(drawn, rank));
   }
 }
 
@@ -196,15 +203,11 @@ std::vector<std::optional<confidence_interval>> interval_bootstrap::intervals(
   const block_sums blocks(rows_, block);
   const std::size_t draws = (rows_.size() + block - 1) / block;
   std::vector<std::vector<std::int64_t>> found(quantiles.size());
-  std::vector<std::int64_t> counts(blocks.values().size());
+  std::vector<std::size_t> drawn(draws);
   random_source rng(seed);
   for (int i = 0; i < resamples; ++i) {
-    std::fill(counts.begin(), counts.end(), 0);
-    std::int64_t censored = 0;
-    for (std::size_t d = 0; d < draws; ++d) {
-      blocks.add_block_to(rng.below(blocks.blocks()), counts, censored);
-    }
-    read_quantiles(quantiles, blocks.values(), counts, censored, found);
+    for (std::size_t& b : drawn) b = rng.below(blocks.blocks());
+    read_quantiles(quantiles, blocks, drawn, found);
   }
   const double factor = small_sample_factor(rows_.size() / block);
   for (std::size_t k = 0; k < quantiles.size(); ++k) {
