@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "drivers/redis/connection/connection_pool.hpp"
+#include "drivers/redis/connection/multiplexer.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "drivers/redis/protocol/slot.hpp"
 
@@ -94,7 +95,8 @@ task<void> connection::open(time_point deadline) {
   throw no_server(no_master ? at_->reason() : sentence(link_.where(), error));
 }
 
-// The path of every command of a run: one coroutine, and one more while it waits for bytes.
+// The path of every command of a run: one coroutine, and one more while it waits for bytes
+// on a connection of its own.
 task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const script* fallback,
                                              errors treatment) {
   std::error_code error;
@@ -126,7 +128,12 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     }
     ++count_.round_trips;
     reply r;
-    for (++on.owed(); on.owed() > 0; --on.owed()) {
+    lane* const shared = on.shared();
+    if (++on.owed() == 1 && shared != nullptr && shared->is_open()) {
+      co_await shared->arrival(reply_by);
+      if (shared->take(r)) --on.owed();
+    }
+    for (; on.owed() > 0; --on.owed()) {
       while (!on.parse(r, error) && !error) {
         const received got = co_await on.receive(reply_by);
         on.feed(got, reply_by, error);

@@ -34,6 +34,9 @@ class link {
   // From now on, commands go through these shared connections, which must outlive this link.
   void share(multiplexers& shared);
 
+  // Null unless the link is shared.
+  lane* shared() const { return lane_.get(); }
+
   // The server to connect to; initially the target's first host.
   void aim_at(const host_port& h) { at_ = h; }
   const host_port& at() const { return at_; }

@@ -168,19 +168,9 @@ void lane::send(std::string_view bytes, std::size_t commands) {
   through_->send(*this, bytes, commands);
 }
 
-bool lane::take(reply& into) {
-  if (filled_ == 0) return false;
-  into.take(inbox_[taken_]);
-  if (++taken_ == filled_) filled_ = taken_ = 0;
-  return true;
-}
-
 task<received> lane::receive(time_point deadline) {
   bool in_time = true;
-  if (is_open()) {
-    arrived_.clear();
-    in_time = co_await arrived_.wait_until(deadline);
-  }
+  if (is_open()) in_time = co_await arrival(deadline);
   received got;
   if (filled_ > 0) co_return got;
   if (!in_time) {

@@ -93,10 +93,21 @@ class lane {
   // REQUIRES: is_open().
   void send(std::string_view bytes, std::size_t commands);
   // Returns false if no reply has arrived yet.
-  bool take(reply& into);
+  bool take(reply& into) {
+    if (filled_ == 0) return false;
+    into.take(inbox_[taken_]);
+    if (++taken_ == filled_) filled_ = taken_ = 0;
+    return true;
+  }
   // Waits for a reply. After a timeout, the lane is detached if the server is still replying to
   // other commands.
   task<received> receive(time_point deadline);
+  // Only the wait of receive(), without a coroutine. If no reply has arrived, receive() tells why.
+  // REQUIRES: is_open().
+  signal::waiter arrival(time_point deadline) {
+    arrived_.clear();
+    return arrived_.wait_until(deadline);
+  }
 
  private:
   friend class multiplexer;

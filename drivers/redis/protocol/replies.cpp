@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 
 namespace lockmark::redis {
 namespace {
@@ -33,13 +34,23 @@ constexpr shape shapes[] = {
     {"WAIT", kind::integer, kind::integer},
 };
 
+bool is_list_of_numbers(const reply& r) {
+  const auto is_number = [](const reply& part) { return part.is(kind::integer); };
+  return r.is(kind::array) && std::ranges::all_of(r.parts, is_number);
+}
+
 }  // namespace
 
 bool is_answer_to(std::string_view command, const reply& r) {
-  const auto named = std::ranges::find(shapes, name_of_command(command), &shape::command);
-  if (named == std::end(shapes) || r.is(named->one) || r.is(named->other)) return true;
-  const auto is_number = [](const reply& part) { return part.is(kind::integer); };
-  return named->numbers && r.is(kind::array) && std::ranges::all_of(r.parts, is_number);
+  const std::string_view name = name_of_command(command);
+  // Unrolled, the table becomes a few comparisons with constants.
+#pragma GCC unroll 16
+  for (const shape& s : shapes) {
+    if (r.is(s.one) || r.is(s.other) || name.size() != s.command.size()) continue;
+    if (std::memcmp(name.data(), s.command.data(), s.command.size()) == 0)
+      return s.numbers && is_list_of_numbers(r);
+  }
+  return true;
 }
 
 bool is_denied(const reply& r) {

@@ -1,30 +1,15 @@
 #include "drivers/redis/protocol/resp.hpp"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 
 namespace lockmark::redis {
 namespace {
 
-constexpr std::size_t number_room = 20;
 constexpr std::string_view line_end = "\r\n";
 // The shortest value is "+\r\n".
 constexpr std::size_t shortest_value = 3;
-
-inline char* put_header(char* at, char mark, std::size_t number) {
-  *at++ = mark;
-  if (number < 100) {
-    if (number >= 10) *at++ = static_cast<char>('0' + (number / 10));
-    *at++ = static_cast<char>('0' + (number % 10));
-  } else {
-    at = std::to_chars(at, at + number_room, number).ptr;
-  }
-  *at++ = '\r';
-  *at++ = '\n';
-  return at;
-}
 
 // All of `text`, in decimal. RESP2 allows a plus sign before it.
 std::optional<std::int64_t> number_of_line(std::string_view text) {
@@ -34,26 +19,15 @@ std::optional<std::int64_t> number_of_line(std::string_view text) {
 
 }  // namespace
 
-// The command is assembled on the stack, because each call to a string costs more than a word does.
+char* command_writer::put_long_number(char* at, std::size_t number) {
+  return std::to_chars(at, at + longest_number, number).ptr;
+}
+
 void append_command(std::string& out, const argument* arguments, std::size_t count) {
-  constexpr std::size_t usual_size = 400;
-  constexpr std::size_t framing = 1 + number_room + (2 * line_end.size());
-  std::array<char, usual_size + framing> room;
-  char* at = put_header(room.data(), '*', count);
-  const auto used = [&] { return static_cast<std::size_t>(at - room.data()); };
-  for (const argument& each : std::span(arguments, count)) {
-    const std::string_view text = each.text();
-    at = put_header(at, '$', text.size());
-    if (used() + text.size() <= usual_size) {
-      at = std::copy(text.begin(), text.end(), at);
-    } else {
-      out.append(room.data(), used()).append(text);
-      at = room.data();
-    }
-    *at++ = '\r';
-    *at++ = '\n';
-  }
-  out.append(room.data(), used());
+  command_writer::room room;
+  command_writer command(out, room, count);
+  for (const argument& each : std::span(arguments, count)) command.add(each.text());
+  command.finish();
 }
 
 std::string_view word_of(std::string_view command, int n) {

@@ -7,6 +7,8 @@
 // (Debian 13).
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <concepts>
 #include <cstddef>
@@ -14,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "harness/base/whole_number.hpp"
@@ -39,6 +42,67 @@ class argument {
   std::size_t size_ = 0;
 };
 
+// Assembles a command on the stack, because each call to a string costs more than a word does.
+// Inlined, it turns a literal and its header into constants.
+class command_writer {
+  static constexpr std::size_t usual_size = 400;
+  static constexpr std::size_t longest_number = 20;
+
+ public:
+  using room = std::array<char, usual_size + longest_number + sizeof "\r\n$\r\n">;
+
+  [[gnu::always_inline]] command_writer(std::string& out, room& scratch, std::size_t words)
+      : out_(out), first_(scratch.data()), at_(first_) {
+    put_header('*', words);
+  }
+
+  [[gnu::always_inline]] void add(std::string_view word) {
+    put_header('$', word.size());
+    if (word.size() <= usual_size && used() + word.size() <= usual_size) [[likely]] {
+      at_ = std::copy_n(word.data(), word.size(), at_);
+    } else {
+      finish();
+      out_ += word;
+    }
+    end_line();
+  }
+  template <class Word>
+  [[gnu::always_inline]] void add_any(const Word& word) {
+    if constexpr (std::is_array_v<Word>) {
+      add({word, sizeof word - 1});  // a literal
+    } else {
+      add(argument{word}.text());
+    }
+  }
+
+  [[gnu::always_inline]] void finish() {
+    out_.append(first_, used());
+    at_ = first_;
+  }
+
+ private:
+  static char* put_long_number(char* at, std::size_t number);
+  std::size_t used() const { return static_cast<std::size_t>(at_ - first_); }
+  [[gnu::always_inline]] void end_line() {
+    *at_++ = '\r';
+    *at_++ = '\n';
+  }
+  [[gnu::always_inline]] void put_header(char mark, std::size_t number) {
+    *at_++ = mark;
+    if (number < 100) {
+      if (number >= 10) *at_++ = static_cast<char>('0' + (number / 10));
+      *at_++ = static_cast<char>('0' + (number % 10));
+    } else {
+      at_ = put_long_number(at_, number);
+    }
+    end_line();
+  }
+
+  std::string& out_;
+  char* const first_;
+  char* at_;
+};
+
 // Appends the command to `out`. REQUIRES: count > 0.
 void append_command(std::string& out, const argument* arguments, std::size_t count);
 
@@ -47,14 +111,19 @@ inline void append_command(std::string& out, const std::vector<argument>& argume
 }
 template <class... Arguments>
 void append_command(std::string& out, const Arguments&... arguments) {
-  const argument all[] = {argument{arguments}...};
-  append_command(out, all, sizeof...(arguments));
+  command_writer::room room;
+  command_writer command(out, room, sizeof...(arguments));
+  (command.add_any(arguments), ...);
+  command.finish();
 }
 
 // The n-th word of a command in RESP, from 0; empty if it has fewer.
 std::string_view word_of(std::string_view command, int n);
 
 inline std::string_view name_of_command(std::string_view command) {
+  // Most commands begin like "*3\r\n$5\r\nSETNX".
+  const bool is_short = command.size() > 8 && command[4] == '$' && command[6] == '\r';
+  if (is_short) return {command.data() + 8, static_cast<std::size_t>(command[5] - '0')};
   return word_of(command, 0);
 }
 
@@ -69,8 +138,8 @@ struct reply {
   [[gnu::always_inline]] void take(reply& from) {
     what = from.what;
     number = from.number;
-    if (!text.empty() || !from.text.empty()) text = std::move(from.text);
-    if (!parts.empty() || !from.parts.empty()) parts = std::move(from.parts);
+    if (!text.empty() || !from.text.empty()) text.swap(from.text);
+    if (!parts.empty() || !from.parts.empty()) parts.swap(from.parts);
   }
 
   kind what = kind::nil;
