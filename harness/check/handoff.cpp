@@ -13,7 +13,7 @@ void handoffs::advance(key_state& k, std::int64_t at_ns) {
   k.last_event_ns = at_ns;
 }
 
-handoffs::key_state& handoffs::advance(const event& e) {
+inline handoffs::key_state& handoffs::advance(const event& e) {
   key_state& k = keys_[e.key];
   advance(k, e.at_ns);
   return k;

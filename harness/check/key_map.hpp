@@ -40,7 +40,7 @@ class key_map {
     if constexpr (requires { state.clear(); }) {
       state.clear();
     } else {
-      state = {};
+      state = blank_;
     }
   }
 
@@ -61,6 +61,7 @@ class key_map {
   }
 
   std::shared_ptr<key_index> index_;
+  State blank_{};
   // These grow on first use, also by a reader.
   mutable std::uint32_t records_ = 0;
   mutable std::vector<State*> by_record_;

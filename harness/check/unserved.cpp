@@ -131,7 +131,8 @@ void unserved_log::granted(const seat_state& s, const event& e) {
       w.open.winner_waited = has_waited;
       if (!is_client || watches_clients_) keep(w, scope);
     }
-    w = {.open = {.granted_ns = e.at_ns}};
+    w = blank_;
+    w.open.granted_ns = e.at_ns;
   };
   clients_[e.client].missed_turns += k.turns - s.turns;
   k.turns += 1.0 / k.users;

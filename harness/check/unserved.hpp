@@ -107,6 +107,7 @@ class unserved_log {
   std::vector<seat_state> seats_;
   std::vector<watch> clients_;
   watch all_;
+  const watch blank_{};  // copying it is faster than the code that g++ generates to clear a watch
   std::array<std::vector<unserved_interval>, 3> kept_;  // by scope; heaps with the shortest first
   std::int64_t wanted_keys_ = 0;
   std::int64_t asking_ = 0;

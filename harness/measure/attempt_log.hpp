@@ -62,7 +62,7 @@ class attempt_log {
   // The load starts, with all keys in the sample.
   void start();
 
-  void note(client& c, const check::event& e) {
+  [[gnu::always_inline]] void note(client& c, const check::event& e) {
     if (e.begins_attempt()) c.checked = admits(e) || keeps_any(c.keys);
     if (!c.checked) [[unlikely]] {
       return count(c, e);

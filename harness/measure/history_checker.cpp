@@ -183,7 +183,7 @@ void history_checker::drop(std::size_t seat) {
   }
 }
 
-void history_checker::check_event(const event& e) {
+[[gnu::always_inline]] inline void history_checker::check_event(const event& e) {
   if (keys_.index->sweep_is_due()) forget_idle_keys();
   unserved_->see(e);
   // Of the other checks, only the wait profile needs these two.
@@ -219,7 +219,7 @@ void history_checker::check_event(const event& e) {
 
 // The results that do not depend on the key. attempt_log computes the same ones for attempts that
 // have no events.
-void history_checker::count(const event& e, bool checked) {
+[[gnu::always_inline]] inline void history_checker::count(const event& e, bool checked) {
   if (shape_.dirty != nullptr && makes_key_dirty(e, shape_.all_keys_dirty)) {
     shape_.dirty->add(e.key);
   }
@@ -253,7 +253,7 @@ void history_checker::add(const unchecked_attempts& totals) {
   for (const std::uint32_t key : totals.dirty_keys) shape_.dirty->add(key);
 }
 
-void history_checker::began(const event& e) {
+[[gnu::always_inline]] inline void history_checker::began(const event& e) {
   handoffs_.began(e);
   waits_.began(e);
   tokens_.began(e);
@@ -281,7 +281,7 @@ double history_checker::weight_of(const event& e) const {
 }
 
 // As the totals count it. What was in flight when its process died is nobody's failure.
-void history_checker::count_outcome(const event& e) {
+[[gnu::always_inline]] inline void history_checker::count_outcome(const event& e) {
   attempt& a = attempts_[e.client];
   if (a.open) count_wait(e.client, e.at_ns - e.excluded_ns());
   const bool counted = a.open && !e.cut && window_.contains(a.due_ns);
@@ -304,7 +304,8 @@ void history_checker::report(const attempt& a, std::int64_t took_ns, bool grante
 }
 
 // A wait that overlaps the window counts with its whole length, wherever it begins and ends.
-void history_checker::count_wait(std::uint32_t client, std::int64_t until_ns) {
+[[gnu::always_inline]] inline void history_checker::count_wait(std::uint32_t client,
+                                                               std::int64_t until_ns) {
   const attempt& a = attempts_[client];
   const std::int64_t overlap_ns = window_.overlap_ns(a.began_ns, until_ns);
   outcomes_.waited(client, overlap_ns);
@@ -313,7 +314,7 @@ void history_checker::count_wait(std::uint32_t client, std::int64_t until_ns) {
   }
 }
 
-void history_checker::granted(const event& e) {
+[[gnu::always_inline]] inline void history_checker::granted(const event& e) {
   use_of(e) = {.token = e.token, .key = e.key, .step = e.step, .holding = true};
   exposure_.granted(e);
   exclusion_.granted(e);
@@ -330,7 +331,7 @@ void history_checker::granted(const event& e) {
   if (h.kind == check::handoff_kind::self_reacquire) found_.self_reacquire.record(h.took_ns);
 }
 
-void history_checker::released(const event& e) {
+[[gnu::always_inline]] inline void history_checker::released(const event& e) {
   use_of(e).holding = false;
   if (log_) log_->released(e);
   exposure_.released(e);
@@ -349,7 +350,7 @@ void history_checker::died(const event& e) {
   waits_.release_ended(e);
 }
 
-void history_checker::count_grant(const event& e, bool checked) {
+[[gnu::always_inline]] inline void history_checker::count_grant(const event& e, bool checked) {
   ++(checked ? found_.coverage.checked_grants : found_.coverage.unchecked_grants);
   if (!in_window_) return;
   gaps_.grant(e.at_ns);
@@ -368,7 +369,7 @@ void history_checker::check_grant(const event& e) {
   fair->grant(found_.fairness, e.client, began_ns, began_ns);
 }
 
-void history_checker::integrate_until(std::int64_t at_ns) {
+[[gnu::always_inline]] inline void history_checker::integrate_until(std::int64_t at_ns) {
   const std::int64_t from =
       std::max(integrated_until_ns_, window_.start_ns.load(std::memory_order_relaxed));
   const std::int64_t to = std::min(at_ns, window_.end_ns.load(std::memory_order_relaxed));
@@ -376,7 +377,7 @@ void history_checker::integrate_until(std::int64_t at_ns) {
   integrated_until_ns_ = at_ns;
 }
 
-void history_checker::change_in_flight(std::int64_t at_ns, int by) {
+[[gnu::always_inline]] inline void history_checker::change_in_flight(std::int64_t at_ns, int by) {
   integrate_until(at_ns);
   in_flight_ += by;
 }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/stats/random.hpp"
-
 namespace lockmark::waits {
 namespace {
 
@@ -36,8 +34,7 @@ void coupling_meter::note_wait(const long_wait& wait, double weight) {
   sums_.long_wait_ns += static_cast<double>(wait.length_ns) * weight;
   const bool was_listening = std::exchange(is_listening_, true);
   if (!was_listening || weight == 0 || pending_.size() == most_pending) return;
-  stats::random_source chance(static_cast<std::uint64_t>(wait.granted_ns), wait.client);
-  if (chance.uniform01() * sampled_length_ns(sums_) < static_cast<double>(wait.length_ns)) {
+  if (chance_.uniform01() * sampled_length_ns(sums_) < static_cast<double>(wait.length_ns)) {
     pending_.push_back(wait);
   }
 }

@@ -18,6 +18,7 @@
 #include <deque>
 #include <unordered_map>
 
+#include "harness/stats/random.hpp"
 #include "harness/waits/profile.hpp"
 
 namespace lockmark::waits {
@@ -56,6 +57,7 @@ class coupling_meter {
   std::unordered_map<std::uint32_t, std::deque<std::int64_t>> releases_;  // recent, by process
   std::deque<long_wait> pending_;  // the window after their grant is still open
   coupling sums_;
+  stats::random_source chance_{1};
 };
 
 }  // namespace lockmark::waits
