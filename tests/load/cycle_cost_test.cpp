@@ -8,10 +8,7 @@
 #include <new>
 #include <string>
 
-#include "deploy/local/cluster.hpp"
-#include "harness/run/run_job.hpp"
-#include "runner/execution/execute.hpp"
-#include "runner/jobs/catalogue.hpp"
+#include "tests/load/redis_cycles.hpp"
 
 // NOLINTBEGIN: replacing operator new and wrapping symbols need globals, malloc and reserved names.
 namespace {
@@ -70,29 +67,12 @@ struct cycle_cost {
   double system_calls = 0;
 };
 
-cycle_cost cost_with(const std::string& connections) {
+cycle_cost cost_of(const config::job& job) {
   is_load_thread = false;
-  const auto redis = local::cluster::start("redis");
-  const config::job job = config::parse_job(
-      "lock: redis/set_nx_px\nload: {instances: 1, clients: 256, threads: 1}\nkeys: own\n"
-      "wait: 20s\nwarmup: 200ms\nfloor: 0s\nstop: {samples: 30000, at_most: 5m}\n",
-      "job", {"connections=" + connections});
-  const catalogue known;
-  const lock_kind& lock = known.lock(job.lock);
-  const std::string id = new_run_id();
-  const auto driver = lock.make({redis.target(), names_of(job, id), lock_options(lock, job)});
-  run::setup setup{.job = job,
-                   .lock = lock,
-                   .behind = *driver,
-                   .workload = known.workload("mutex"),
-                   .run_id = id,
-                   .target = redis.target(),
-                   .topology = "redis"};
-  setup.on_window = [](const run::result&) {
+  const run::result r = run_on_redis(job, [] {
     allocations = 0;
     system_calls = 0;
-  };
-  const run::result r = run::run_job(setup, real_clock{});
+  });
   EXPECT_EQ(r.how, run::ending::complete) << r.why;
   const auto cycles = static_cast<double>(r.found.grants);
   const cycle_cost cost{.allocations = static_cast<double>(allocations) / cycles,
@@ -100,6 +80,21 @@ cycle_cost cost_with(const std::string& connections) {
   testing::Test::RecordProperty("allocations", std::to_string(cost.allocations));
   testing::Test::RecordProperty("system_calls", std::to_string(cost.system_calls));
   return cost;
+}
+
+cycle_cost cost_with(const std::string& connections) {
+  return cost_of(config::parse_job(
+      "lock: redis/set_nx_px\nload: {instances: 1, clients: 256, threads: 1}\nkeys: own\n"
+      "wait: 20s\nwarmup: 200ms\nfloor: 0s\nstop: {samples: 30000, at_most: 5m}\n",
+      "job", {"connections=" + connections}));
+}
+
+// The queue of a shared connection takes a new block for every 16 cycles.
+TEST(cycle_cost, at_the_peak) {
+  for (const char* lock : {"lock=redis/setnx", "lock=redis/lua"}) {
+    const config::job job = config::parse_job(peak_cycles, "job", {lock, "connections=shared"});
+    EXPECT_LT(cost_of(job).allocations, 0.15) << lock;
+  }
 }
 
 TEST(cycle_cost, of_a_shared_connection) {

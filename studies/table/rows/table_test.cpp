@@ -135,7 +135,7 @@ TEST(table, csv) {
             "bound_metrics,connections,reimplementation,sweep,measured,"
             "name,client_file,safety_declared,started_utc,cpu,server_version,client_version,"
             "lockmark_version,grade,headline,command_grade,limits,granted_p50_ns,granted_p99_ns,"
-            "late_grants,refused_metrics\r");
+            "late_grants,refused_metrics,clients,pipelined,syncs_to_disk\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
@@ -179,15 +179,16 @@ TEST(table, json_keys) {
     std::vector<std::string> keys;
     for (const auto& item : r.items()) keys.push_back(item.key());
     EXPECT_THAT(
-        keys, ElementsAre(
-                  "lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
-                  "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
-                  "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
-                  "safety_class", "durability", "violations", "valid", "reasons", "bound", "run",
-                  "progress", "errors", "top_error", "top_error_count", "bound_metrics",
-                  "refused_metrics", "connections", "reimplementation", "sweep", "measured", "name",
-                  "client_file", "safety_declared", "started_utc", "cpu", "server_version",
-                  "client_version", "lockmark_version", "grade", "headline", "command_grade"));
+        keys,
+        ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
+                    "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
+                    "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
+                    "safety_class", "durability", "violations", "valid", "reasons", "bound", "run",
+                    "progress", "errors", "top_error", "top_error_count", "bound_metrics",
+                    "refused_metrics", "connections", "reimplementation", "sweep", "measured",
+                    "name", "client_file", "safety_declared", "started_utc", "cpu",
+                    "server_version", "client_version", "lockmark_version", "grade", "headline",
+                    "clients", "pipelined", "syncs_to_disk", "command_grade"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
