@@ -36,7 +36,8 @@ sysbench_run() {
 }
 
 lockmark_run() {
-  measure_cpu postgres.yaml "$target" --set lock=mysql/get_lock --set "stop.duration=${seconds}s"
+  measure_cpu postgres.yaml "$target" --set lock=mysql/get_lock --set "stop.duration=${seconds}s" \
+    --set load.instances=10 --set load.clients=1 --set "load.threads=$(nproc)"
 }
 
 echo '# lockmark compared with sysbench'

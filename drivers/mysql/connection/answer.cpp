@@ -8,6 +8,7 @@ namespace lockmark::mysql {
 
 bool answer::add(const char* const* cells, const unsigned long* lengths, std::size_t columns) {
   columns_ = columns;
+  cells_.reserve(columns);
   for (std::size_t i = 0; i < columns; ++i) {
     const std::size_t length = cells[i] == nullptr ? 0 : lengths[i];
     const std::size_t cost = bytes_.size() + (cells_.size() + 1) * sizeof(cell);

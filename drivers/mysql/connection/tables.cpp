@@ -20,7 +20,7 @@ constexpr std::string_view table_suffixes[] = {"for_update",           "unique_k
                                                "optimistic_version",   "optimistic_update_time"};
 
 bool is_plain(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
          std::string_view{"_-.:/{}"}.find(c) != std::string_view::npos;
 }
 
@@ -43,12 +43,21 @@ std::vector<std::string> in_batches(const std::vector<std::string>& keys, const 
 }  // namespace
 
 // The meaning of a backslash depends on the server's sql_mode; that of hexadecimal digits does not.
+void make_literal(std::string_view text, std::string& out) {
+  if (std::ranges::all_of(text, [](char c) { return is_plain(c); })) {
+    out.assign(1, '\'').append(text);
+  } else {
+    out = "X'";
+    for (const char c : text) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
+  }
+  out += '\'';
+}
+
 std::string literal(std::string_view text) {
-  if (std::ranges::all_of(text, is_plain)) return fmt::format("'{}'", text);
-  std::string hex = "X'";
-  for (const char c : text) hex += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  hex += "'";
-  return hex;
+  std::string out;
+  out.reserve(text.size() + 2);
+  make_literal(text, out);
+  return out;
 }
 
 std::string identifier(std::string_view name) {

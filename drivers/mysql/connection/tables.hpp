@@ -12,6 +12,8 @@ namespace lockmark::mysql {
 
 // A string as an SQL literal with the same meaning in every sql_mode.
 std::string literal(std::string_view text);
+// The same in the memory of `out`.
+void make_literal(std::string_view text, std::string& out);
 
 // A name as a quoted SQL identifier.
 std::string identifier(std::string_view name);

@@ -33,9 +33,17 @@ class get_lock_session final : public bound_session {
   outcome<grant> failed(connection& c, const answer& a) const;
   task<answer> unlock(connection& c, request r);
 
-  std::string lock_name(const request& r) const {
-    return literal(rows_.stem() + '_' + rows_.keys().name(r.key));
+  // The name stays valid until the next call.
+  std::string_view lock_name(const request& r) {
+    name_.erase(name_start_);
+    rows_.keys().append_name(name_, r.key);
+    make_literal(name_, literal_);
+    return literal_;
   }
+
+  std::string name_ = rows_.stem() + '_';
+  const std::size_t name_start_ = name_.size();
+  std::string literal_;
 };
 
 task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
@@ -43,11 +51,13 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
   const std::int64_t us = std::chrono::ceil<std::chrono::microseconds>(left).count();
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
   const bool needs_limit = depth == 0 && seconds - left >= std::chrono::milliseconds{1};
-  std::string sql = fmt::format(
+  fmt::memory_buffer text;
+  fmt::format_to(
+      fmt::appender(text),
       FMT_COMPILE("SELECT {}GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
       needs_limit ? mysql_time_limit(left) : "", lock_name(r), us / 1'000'000, us % 1'000'000,
       seconds.count());
-  answer a = co_await killer_.wait(c, std::move(sql), r);
+  answer a = co_await killer_.wait(c, fmt::to_string(text), r);
   const bool interrupted = a.error == error_number::interrupted ||
                            a.error == error_number::statement_timeout ||
                            a.error == error_number::execution_timeout;
@@ -55,7 +65,8 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
   if (interrupted) {
     // GET_LOCK may have succeeded first. That is common under overload, when the first waiter is
     // always about to time out.
-    sql = fmt::format("SELECT IS_USED_LOCK({})=CONNECTION_ID(), @@global.read_only", lock_name(r));
+    std::string sql =
+        fmt::format("SELECT IS_USED_LOCK({})=CONNECTION_ID(), @@global.read_only", lock_name(r));
     a = co_await c.query(std::move(sql), reply_by(r));
     if (!a.done()) {
       c.drop();
@@ -90,7 +101,9 @@ outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
 }
 
 task<answer> get_lock_session::unlock(connection& c, request r) {
-  return c.query(fmt::format(FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r)), reply_by(r));
+  fmt::memory_buffer text;
+  fmt::format_to(fmt::appender(text), FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r));
+  return c.query(fmt::to_string(text), reply_by(r));
 }
 
 task<outcome<nothing>> get_lock_session::give(connection& c, request r, bool /*is_last*/) {
