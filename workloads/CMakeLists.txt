@@ -16,7 +16,7 @@ foreach(name IN ITEMS claims faults)
 endforeach()
 configure_file(jobs.cpp.in ${CMAKE_CURRENT_BINARY_DIR}/jobs.cpp @ONLY)
 
-lockmark_library(lm_workloads OPTIMIZE O1
+lockmark_library(lm_workloads OPTIMIZE O2
   SOURCES commit.cpp fault_catalogue.cpp mutex.cpp transaction.cpp
     ${CMAKE_CURRENT_BINARY_DIR}/jobs.cpp
   USES lm_async lm_base)

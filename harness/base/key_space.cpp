@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 namespace lockmark {
 
@@ -23,14 +22,9 @@ void key_space::append_name(std::string& out, std::uint32_t key) const {
     out += listed_.at(key);
     return;
   }
-  std::array<char, sizeof "k4294967295"> name;
-  std::size_t first = name.size();
-  do {
-    name[--first] = static_cast<char>('0' + (key % 10));
-    key /= 10;
-  } while (key > 0);
-  name[--first] = 'k';
-  out.append(&name[first], name.size() - first);
+  const fmt::format_int digits(key);
+  out += 'k';
+  out.append(digits.data(), digits.size());
 }
 
 std::string key_space::name(std::uint32_t key) const {

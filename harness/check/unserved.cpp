@@ -160,7 +160,8 @@ void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   if (w.open.until_ns < e.at_ns) extend(w, k, e);
 }
 
-void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
+[[gnu::always_inline]] inline void unserved_log::move(std::uint32_t seat, step to,
+                                                      std::int64_t at_ns) {
   seat_state& s = seats_[seat];
   if (s.now == to) return;
   key_state& k = *s.key;
@@ -173,7 +174,7 @@ void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
   update_watches(k, at_ns);
 }
 
-void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
+[[gnu::always_inline]] inline void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
   const bool is_evident = !shape_.hides_retries || k.was_tried || k[step::releasing] > 0;
   const bool is_wanted = k[step::asking] > 0 && k[step::holding] < permits_ && is_evident;
   wanted_keys_ += (is_wanted ? 1 : 0) - (std::exchange(k.is_wanted, is_wanted) ? 1 : 0);

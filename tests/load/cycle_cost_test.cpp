@@ -89,11 +89,11 @@ cycle_cost cost_with(const std::string& connections) {
       "job", {"connections=" + connections}));
 }
 
-// The queue of a shared connection takes a new block for every 16 cycles.
+// Only timers and reports allocate, so the count grows with the time and not with the cycles.
 TEST(cycle_cost, at_the_peak) {
   for (const char* lock : {"lock=redis/setnx", "lock=redis/lua"}) {
     const config::job job = config::parse_job(peak_cycles, "job", {lock, "connections=shared"});
-    EXPECT_LT(cost_of(job).allocations, 0.15) << lock;
+    EXPECT_LT(cost_of(job).allocations, 0.05) << lock;
   }
 }
 

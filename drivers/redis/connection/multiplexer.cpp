@@ -1,5 +1,7 @@
 #include "drivers/redis/connection/multiplexer.hpp"
 
+#include <span>
+
 namespace lockmark::redis {
 namespace {
 
@@ -48,8 +50,9 @@ void multiplexer::fail(std::error_code why) {
   error_ = why;
   wire_.close();
   queued_.clear();
-  for (const recipient& r : recipients_) r.client->arrived_.set();
+  for (const recipient& r : std::span(recipients_).subspan(served_)) r.client->arrived_.set();
   recipients_.clear();
+  served_ = 0;
   writable_.set();
 }
 
@@ -94,13 +97,12 @@ task<void> multiplexer::write_commands() {
 }
 
 // A reply to no command is the server's notice that it is closing the connection.
-void multiplexer::deliver(reply& r) {
-  if (recipients_.empty()) {
+[[gnu::always_inline]] inline void multiplexer::deliver(reply& r) {
+  if (served_ == recipients_.size()) {
     fail(asio::error::eof);
     return;
   }
-  const recipient to = recipients_.front();
-  recipients_.pop_front();
+  const recipient to = recipients_[served_++];
   ++replies_;
   if (to.client->epoch_ != to.epoch) return;
   lane& client = *to.client;
@@ -116,6 +118,8 @@ task<void> multiplexer::read_replies() {
     std::error_code error;
     wire_.feed(got, time_point::max(), error);
     for (reply r; up_ && !error && wire_.parse(r, error);) deliver(r);
+    const auto served = static_cast<std::ptrdiff_t>(std::exchange(served_, 0));
+    recipients_.erase(recipients_.begin(), recipients_.begin() + served);
     if (error) fail(error);
     // The clients run at once, so that their next commands do not wait for other sockets.
     loop_->resume_ready();

@@ -4,7 +4,6 @@
 // Commands that become ready in one turn of the loop are written together. None waits for others.
 #pragma once
 
-#include <deque>
 #include <list>
 #include <string>
 #include <vector>
@@ -56,7 +55,8 @@ class multiplexer {
   std::exception_ptr refused_;  // the last login threw this
   std::string queued_;
   std::string sending_;  // the part of a write that the kernel has not taken yet
-  std::deque<recipient> recipients_;
+  std::vector<recipient> recipients_;
+  std::size_t served_ = 0;  // recipients of the current read that have their reply
 };
 
 // An instance's shared connections to one deployment.
