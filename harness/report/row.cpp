@@ -241,7 +241,7 @@ bool row::failed() const {
 
 void row::mark_low_peak(const message& why) {
   reasons.push_back(why);
-  if (!bound) affected = {.from_quantile = HUGE_VAL};
+  if (!bound) affected = {.from_quantile = HUGE_VAL, .tps_gain = 1};
   bound = affected.throughput = true;
 }
 

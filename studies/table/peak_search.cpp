@@ -25,7 +25,7 @@ constexpr double share_of_best = 0.98;
 // Clients move in waves, so a window can hold one cycle of each more or less than its share.
 constexpr std::uint64_t cycles_per_client_in_trial = 8;
 constexpr std::uint64_t cycles_per_client = 16;
-// A load thread that is busier than this keeps its server waiting at times.
+// A load thread that is busy for this share of the server's idle time may be why it was idle.
 constexpr double busy_thread_share = 0.5;
 
 double usable_tps(const peak_trial& t) {
@@ -71,8 +71,11 @@ std::uint64_t most_clients_for(const config::job& job, bool is_local) {
              : first_peak_clients;
 }
 
-std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients) {
+std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients,
+                                        bool fewer_first) {
   if (trials.empty()) return first_peak_clients;
+  if (trials.size() == 1 && fewer_first && trials[0].clients == first_peak_clients)
+    return first_peak_clients / client_factor;
   invariant(std::ranges::is_sorted(trials, {}, &peak_trial::clients), "trials are in order");
   const auto best = std::ranges::max_element(trials, {}, usable_tps);
   const bool is_first = best == trials.begin();
@@ -135,7 +138,8 @@ std::optional<message> doubt_about_peak(const report::row& peak) {
   if (busy.server_cpu >= run::saturated_cpu_share || busy.server_disk >= run::saturated_fsync_share)
     return std::nullopt;
   if (peak.is_external()) return message{"peak_external_client", {}};
-  if (busy.load_thread > busy_thread_share) return because("peak_load_thread", busy.load_thread);
+  if (busy.load_thread > busy_thread_share * (1 - busy.server_cpu))
+    return because("peak_load_thread", busy.load_thread);
   if (busy.scarce_cores > 1 - run::saturated_cpu_share)
     return because("peak_scarce_cores", busy.scarce_cores);
   if (busy.client_queues > run::notable_queue_share)

@@ -32,8 +32,10 @@ bool is_searchable(const config::job& job);
 // On the user's server, more clients are tried only if they need no more connections.
 std::uint64_t most_clients_for(const config::job& job, bool is_local);
 
-// Nothing if the search has ended.
-std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients);
+// Nothing if the search has ended. `fewer_first`: more clients need more connections, which are
+// slow to open and seldom help.
+std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_clients,
+                                        bool fewer_first);
 std::uint64_t best_clients(peak_trials trials);
 
 // The job settings of a trial or a measurement. `usual` is the job without them.

@@ -11,10 +11,10 @@ namespace lockmark::cli {
 namespace {
 
 template <class Curve>
-report::row searched(Curve tps_at, std::uint64_t most) {
+report::row searched(Curve tps_at, std::uint64_t most, bool fewer_first = false) {
   report::row peak;
   peak.lock = "memory/lock";
-  while (const auto next = next_trial(peak.trials, most)) {
+  while (const auto next = next_trial(peak.trials, most, fewer_first)) {
     EXPECT_LE(*next, most);
     EXPECT_EQ(std::ranges::count(peak.trials, *next, &report::peak_trial::clients), 0);
     if (peak.trials.size() > 10) break;
@@ -40,7 +40,7 @@ TEST(peak_search, comes_close_to_a_full_sweep_in_a_few_trials) {
     double best = 0;
     for (auto n = fewest_peak_clients; n <= most; n *= 2)
       best = std::max(best, tps_at(static_cast<double>(n)));
-    const report::row peak = searched(tps_at, most);
+    const report::row peak = searched(tps_at, most, curve % 2 == 0);
     ASSERT_GE(tps_at(static_cast<double>(peak.clients)), 0.9 * best)
         << contention << " " << coherency << " " << fails_from << " " << most;
     ASSERT_LE(peak.trials.size(), 6U);

@@ -42,7 +42,8 @@ std::optional<executed> table_maker::search_peak(active_row& row, const config::
   row.clients = first_peak_clients;
   for (const auto& [clients, run] : row.record->trials) note(run);
   const std::uint64_t most = most_clients_for(usual, row.target->is_local());
-  for (auto next = next_trial(trials, most); next && !has_failed; next = next_trial(trials, most)) {
+  const bool fewer_first = most_clients_for(usual, false) == first_peak_clients;
+  while (const auto next = has_failed ? std::nullopt : next_trial(trials, most, fewer_first)) {
     report::row not_made;
     not_made.clients = *next;
     try {

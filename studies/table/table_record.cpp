@@ -74,6 +74,8 @@ void add_trials(const recorded_row& of, report::row& to) {
           {"peak_trial_failed", {with_separators(clients), run.cell("success_rate")}});
     }
   }
+  if (to.trials.empty() || !to.valid) return;
+  if (const std::optional<message> why = doubt_about_peak(to)) to.mark_low_peak(*why);
 }
 
 }  // namespace
@@ -150,10 +152,6 @@ std::vector<report::row> table_record::checked_rows() const {
     if (row.has_result()) all.push_back(merged(row));
   }
   report::cross_check(all, shape == report::layout::overview);
-  for (report::row& r : all) {
-    if (r.trials.empty() || !r.valid) continue;
-    if (const std::optional<message> why = doubt_about_peak(r)) r.mark_low_peak(*why);
-  }
   return all;
 }
 
