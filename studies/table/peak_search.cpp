@@ -20,6 +20,8 @@ using report::peak_trial;
 constexpr std::uint64_t client_factor = 4;
 // A smaller gain in TPS means that the curve is level.
 constexpr double notable_gain = 1.05;
+// A trial between two others is made only if it could gain this much.
+constexpr double promising_gain = 1.1;
 // More clients cost latency, so the fewest ones win that reach this share of the most TPS.
 constexpr double share_of_best = 0.98;
 // Clients move in waves, so a window can hold one cycle of each more or less than its share.
@@ -32,9 +34,30 @@ double usable_tps(const peak_trial& t) {
   return t.is_usable ? t.tps.value.value_or(0) : 0;
 }
 
-// The TPS halfway from `best` to `near`, on a parabola over the logarithm of the clients.
-double tps_between(double far, double best, double near) {
-  return ((6 * best) + (3 * near) - far) / 8;
+// The most TPS that twice the clients of trial `i` can give, if each doubling gains less than the
+// previous one. The slopes on both sides of the gap then bound it.
+double most_tps_after(peak_trials trials, std::size_t i) {
+  const auto extended = [&](std::size_t to, std::size_t from, double otherwise) {
+    if (from >= trials.size() || usable_tps(trials[from]) * usable_tps(trials[to]) == 0)
+      return otherwise;
+    return usable_tps(trials[to]) * std::sqrt(usable_tps(trials[to]) / usable_tps(trials[from]));
+  };
+  const double doubled = 2 * usable_tps(trials[i]);
+  return std::min(
+      {doubled, i == 0 ? doubled : extended(i, i - 1, doubled), extended(i + 1, i + 2, doubled)});
+}
+
+// The middle of the most promising gap, unless a middle has been tried.
+std::optional<std::uint64_t> clients_in_gap(peak_trials trials, double best_tps) {
+  std::optional<std::uint64_t> middle;
+  double promised = promising_gain * best_tps;
+  for (std::size_t i = 0; i + 1 < trials.size(); ++i) {
+    if (trials[i + 1].clients < client_factor * trials[i].clients) return std::nullopt;
+    if (most_tps_after(trials, i) <= promised) continue;
+    promised = most_tps_after(trials, i);
+    middle = 2 * trials[i].clients;
+  }
+  return middle;
 }
 
 // Whether two trials show that more clients add nothing. A trial in which attempts fail shows too
@@ -91,18 +114,7 @@ std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_c
   if (is_first && tps >= needed * above && best->clients > fewest_peak_clients) {
     return best->clients / client_factor;
   }
-  if (trials.size() < 2 || tps == 0) return std::nullopt;
-  const bool goes_up = above > below || (!is_last && above == 0);
-  const auto near = goes_up ? best + 1 : best - 1;
-  const auto [fewer, more] = std::minmax(best->clients, near->clients);
-  if (more < fewer * client_factor) return std::nullopt;
-  if (!near->is_usable) return tps > notable_gain * below ? std::optional(2 * fewer) : std::nullopt;
-  // At an end of the range, the far side is the one beyond the neighbor.
-  const bool is_end = is_first || is_last;
-  const double beyond = trials.size() > 2 && is_end ? usable_tps(*(near + (near - best))) : 0;
-  const double promised = is_end ? tps_between(beyond, usable_tps(*near), tps)
-                                 : tps_between(std::min(below, above), tps, usable_tps(*near));
-  return promised > tps / share_of_best ? std::optional(2 * fewer) : std::nullopt;
+  return clients_in_gap(trials, tps);
 }
 
 std::uint64_t best_clients(peak_trials trials) {

@@ -2,7 +2,7 @@
 //
 // TPS rises with the clients, levels off, and may fall again. The search climbs that curve in short
 // trials, by factors of four from the job's own number, until the best trial has a neighbor on each
-// side. If a parabola through these three promises more, it also tries the number in between. The
+// side. If the slopes leave room for a higher TPS between two trials, it also tries that gap. The
 // table then measures the winner again, because the best of several noisy trials is too high.
 #pragma once
 

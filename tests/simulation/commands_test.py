@@ -31,7 +31,7 @@ class Commands(unittest.TestCase):
         self.play("table", range(10))
 
     def test_the_peak_of_a_table_is_that_of_a_warm_server(self):
-        self.assertEqual(self.play("peak", range(10)).keys(), {"plain", "bound", "violation"})
+        self.assertEqual(self.play("peak", [*range(10), 15]).keys(), {"plain", "bound", "violation"})
 
     def test_faults(self):
         self.play("faults", range(20))
