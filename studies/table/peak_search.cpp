@@ -20,8 +20,6 @@ using report::peak_trial;
 constexpr std::uint64_t client_factor = 4;
 // A smaller gain in TPS means that the curve is level.
 constexpr double notable_gain = 1.05;
-// A trial between two others is made only if it could gain this much.
-constexpr double promising_gain = 1.1;
 // More clients cost latency, so the fewest ones win that reach this share of the most TPS.
 constexpr double share_of_best = 0.98;
 // Clients move in waves, so a window can hold one cycle of each more or less than its share.
@@ -50,7 +48,7 @@ double most_tps_after(peak_trials trials, std::size_t i) {
 // The middle of the most promising gap, unless a middle has been tried.
 std::optional<std::uint64_t> clients_in_gap(peak_trials trials, double best_tps) {
   std::optional<std::uint64_t> middle;
-  double promised = promising_gain * best_tps;
+  double promised = notable_gain * best_tps;
   for (std::size_t i = 0; i + 1 < trials.size(); ++i) {
     if (trials[i + 1].clients < client_factor * trials[i].clients) return std::nullopt;
     if (most_tps_after(trials, i) <= promised) continue;
