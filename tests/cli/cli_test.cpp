@@ -172,6 +172,7 @@ TEST_F(runs, make_a_table_as_json) {
     // "bound" lists the figures that are lower bounds, "run" names the folder.
     keys.erase("bound");
     keys.erase("run");
+    if (row["scenario"] == "peak") keys.erase("peak_search");
     EXPECT_EQ(keys, contract);
     // Of a machine that stood still there may be fewer attempts than a p99 needs, or none.
     const bool enough = row["samples"] > 1'000;

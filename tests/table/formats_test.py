@@ -21,7 +21,7 @@ UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "%": 0.01, "": 1}
 
 def terminal_rows(text):
     return [re.split(r" {2,}", line) for line in text.splitlines()
-            if re.match(r"(memory|redis|etcd)\S*( \[[\d,]+\])?  ", line)]
+            if re.match(r"(memory|redis|etcd)\S*( \([PD]+\))?( \[[\d,]+\])?  ", line)]
 
 
 def markdown_rows(text):
@@ -85,8 +85,8 @@ class SameNumbers(TableTest):
     def test_overview(self):
         shown, rows = self.measure("--hold", "200us", "--set", "load.think=1ms")
         self.assertEqual(len(shown), 2)
-        columns = [("peak", "tps"), ("one_client", "p50_ns"), ("contended", "success_rate"),
-                   ("contended", "p99_ns"), ("contended", "fairness")]
+        columns = [("peak", "tps"), ("peak", "clients"), ("one_client", "p50_ns"),
+                   ("contended", "success_rate"), ("contended", "p99_ns"), ("contended", "fairness")]
         for lock, *cells in shown:
             for cell, (scenario, name) in zip(cells, columns, strict=False):
                 self.check(cell, rows, name, lock=lock, scenario=scenario)
@@ -176,7 +176,7 @@ class Failures(TableTest):
         self.assertEqual(done.returncode, 2, done.stderr)
         etcd, redis = sorted(terminal_rows(done.stdout))
         self.assertIn("held, best-effort", redis)
-        self.assertEqual(etcd[1:7], ["-"] * 5 + ["not measured"])
+        self.assertEqual(etcd[1:8], ["-"] * 6 + ["not measured"])
         self.assertEqual(len(re.findall(r"(?m)^\[\d\] not measured: .*etcd", done.stdout)), 1)
         self.assertIn("Not measured: etcd/mutex.", done.stdout)
         self.assertEqual(len(re.findall(r"(?m)^redis/lua on redis: peak ", done.stderr)), 1)

@@ -237,7 +237,13 @@ json chart_drawing(const sheet_chart& whole) {
   const drawable_chart drawable(whole);
   if (drawable.xs.empty()) return nullptr;
   const sheet_chart& chart = drawable.chart;
-  const axis_scale x(chart.x, drawable.xs);
+  std::vector<double> xs = drawable.xs;
+  // Lines over a count end together, so their names need room on the right.
+  if (chart.x.in == unit::number && chart.x.kind == axis_kind::logarithmic) {
+    const auto [least, most] = std::ranges::minmax(xs);
+    xs.push_back(most * std::sqrt(most / least));
+  }
+  const axis_scale x(chart.x, xs);
   const axis_scale y(chart.y, drawable.ys);
   json data{{"title", chart.title},          {"x_title", chart.x.title},
             {"y_title", chart.y.title},      {"x_ticks", svg_ticks(x, false)},

@@ -279,6 +279,11 @@ void findings::add_notes(layout_parts& to) const {
   std::vector<std::string> modes;
   if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
   if (has_synced_) modes.push_back(sentence_of({"table_synced", {}}, in_));
+  const auto is_low_peak = [](const row& r) {
+    return has_finding(r.reasons, finding_type::low_peak);
+  };
+  if (is_brief_ && std::ranges::any_of(rows_, is_low_peak))
+    modes.push_back(sentence_of({"short_bound_peak", {}}, in_));
   if (!modes.empty()) to.notes.push_back(joined(modes, {}, " "));
   if (const row_refs refusing = rows_where(rows_, mostly_refuses);
       !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {
