@@ -95,7 +95,8 @@ struct key_fairness::contended {
   std::uint32_t owner = 0;
 };
 
-key_fairness::key_fairness(std::int64_t competitors) : competitors_(competitors) {}
+key_fairness::key_fairness(std::int64_t competitors)
+    : competitors_(static_cast<std::int32_t>(competitors)) {}
 key_fairness::~key_fairness() = default;
 key_fairness::key_fairness(key_fairness&&) noexcept = default;
 key_fairness& key_fairness::operator=(key_fairness&&) noexcept = default;
@@ -125,7 +126,7 @@ void key_fairness::grant_contended(fairness_totals& totals, std::int64_t number,
 
   totals.end_windows(1, s.window_length,
                      jain(s.window_length, static_cast<double>(s.window_squares),
-                          std::max(competitors_, s.window_winners)),
+                          std::max(competitors(), s.window_winners)),
                      s.window_winners);
   ++s.window;
   s.window_grants = s.window_winners = s.window_squares = 0;
@@ -142,7 +143,7 @@ void key_fairness::finish(fairness_totals& totals) {
     state_->clients.for_each([&](const client_entry& entry) {
       squares += static_cast<double>(entry.grants) * static_cast<double>(entry.grants);
     });
-    const double run = jain(grants_, squares, std::max(competitors_, state_->clients.size()));
+    const double run = jain(grants_, squares, std::max(competitors(), state_->clients.size()));
     totals.grants_ += grants_;
     totals.successions_ += grants_ - 1;
     totals.jain_runs_ += run * static_cast<double>(grants_);

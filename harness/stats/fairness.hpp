@@ -74,7 +74,7 @@ class fairness_totals {
   histogram bypass_{2};
 };
 
-// The state of one key: 40 bytes, plus some kilobytes from the second grant on if there are several
+// The state of one key: 32 bytes, plus some kilobytes from the second grant on if there are several
 // competitors. With many keys, most never get a second grant.
 class key_fairness {
  public:
@@ -117,10 +117,10 @@ class key_fairness {
   void grant_contended(fairness_totals& totals, std::int64_t number, std::uint32_t client,
                        std::int64_t invoked_ns);
 
-  std::int64_t competitors_;
+  std::int32_t competitors_;
+  std::uint32_t first_client_ = 0;
   std::int64_t grants_ = 0;
   std::int64_t first_invoked_ns_ = 0;
-  std::uint32_t first_client_ = 0;
   std::unique_ptr<contended> state_;
 };
 
