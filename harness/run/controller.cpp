@@ -32,7 +32,7 @@ constexpr int ticks_per_warmup_sample = 10;
 // Warm-up that does not settle is cut off here, as a multiple of the requested length.
 constexpr int longest_warmup = 3;
 // The throughput must be level for as long as the requested warm-up, up to this time.
-constexpr duration longest_level_time = 5s;
+constexpr duration longest_level_time = 15s;
 
 // Some backends remove each key with a request of its own.
 duration wipe_timeout(const config::job& job) {

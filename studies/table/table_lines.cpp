@@ -278,7 +278,7 @@ std::vector<std::string> defaults_of(const table_options& g, const table_line& l
   // On a hot key, holds limit the rate, so it is level at once.
   if (g.scenarios.empty() && has_jvm_client(l) && l.scenario != report::hot_key_scenario &&
       l.scenario != a_death) {
-    set.emplace_back("warmup=4s");
+    set.emplace_back(l.scenario == report::peak_scenario ? "warmup=15s" : "warmup=4s");
   }
   if (g.scenarios.empty() && !g.full && l.scenario == report::hot_key_scenario) {
     set.emplace_back("cooldown=true");

@@ -13,7 +13,7 @@ namespace {
 // A JVM's throughput can be level for seconds before its optimizing compiler has finished.
 // The warm-up of a run lasts up to three times as long as its job says.
 constexpr const char* server_warming_job =
-    "load: {instances: 4, clients: 64}\nkeys: uniform(10000)\nhold: 0s\nwait: 10s\nwarmup: 12s\n"
+    "load: {instances: 4, clients: 64}\nkeys: uniform(10000)\nhold: 0s\nwait: 10s\nwarmup: 10s\n"
     "floor: 0s\nprobe: false\nstop: {duration: 1ms, samples: 0}\n";
 
 }  // namespace

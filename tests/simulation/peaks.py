@@ -30,7 +30,7 @@ def play_peak(draw, seed, play):
         arguments = ["table", "--on", target, "--locks", name, *options]
         return play(Case("table", seed, arguments, {}, {name: server}, records=False))
 
-    cold = draw.uniform(0.3, 1.5) / lock["service"] if "zookeeper" in name else 0
+    cold = draw.uniform(0.3, 2.5) / lock["service"] if "zookeeper" in name else 0
     played = table({**lock, "cold_requests": cold}, *(["--hold", "50ms"] if lock["defect"] else []))
     runs = [json.loads(file.read_text()) for file in played.out.rglob("run.json")]
     if any(run["verdict"]["violations"] for run in runs):
