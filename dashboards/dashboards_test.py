@@ -114,7 +114,8 @@ class Case(unittest.TestCase):
         folder = self.path / out
         rows, index = read(folder / "table.json"), read(folder / "table_runs.json")
         self.assertGreater(agreement.check_table(view, rows, index), 5 * len(rows))
-        agreement.check_runs(view, self.runs(out))
+        trials = {trial["run"] for row in rows for trial in row.get("peak_search", [])}
+        agreement.check_runs(view, {name: run for name, run in self.runs(out).items() if name not in trials})
 
     def check_rules(self):
         groups = self.prometheus.api("rules")["groups"]

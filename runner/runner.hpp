@@ -53,6 +53,7 @@ class runner {
   const machine& host() const { return *context_.host; }
   time_point now() const { return host().now(); }
   result_folder& folder() { return folder_; }
+  prometheus_export& metrics() { return metrics_; }
   command_ledger& ledger() { return ledger_; }
   static bool is_interrupted() { return interrupts() > 0; }
 

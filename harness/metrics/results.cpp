@@ -68,6 +68,10 @@ void command_results::add_run(const std::string& row_name, std::uint64_t repetit
   row.values.add_obligations(row.errors);
 }
 
+void command_results::mark_as_bound(const std::string& row_name) {
+  if (const auto row = rows_.find(row_name); row != rows_.end()) row->second.values.bound = true;
+}
+
 void command_results::add_row(const std::string& row_name, const std::string& scenario,
                               const std::string& why) {
   if (has_conclusion()) return;

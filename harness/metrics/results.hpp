@@ -47,6 +47,7 @@ class command_results {
   // `repetition` in its row. Adding the same run again has no effect.
   void add_run(const std::string& row_name, std::uint64_t repetition, report::row run,
                run_details details = {});
+  void mark_as_bound(const std::string& row_name);
   // A run of this row could not be made, so the row is exported as incomplete.
   void add_row(const std::string& row_name, const std::string& scenario, const std::string& why);
   // The document for session::add_conclusion.

@@ -85,6 +85,12 @@ void prometheus_export::add_run(const std::string& row, std::uint64_t repetition
   export_results();
 }
 
+void prometheus_export::mark_as_bound(const std::string& row) {
+  if (!results_) return;
+  results_->mark_as_bound(row);
+  export_results();
+}
+
 void prometheus_export::add_unmeasured(const std::string& row, const std::string& scenario,
                                        const std::string& why) {
   if (!results_) return;

@@ -118,7 +118,11 @@ std::optional<std::uint64_t> next_trial(peak_trials trials, std::uint64_t most_c
 std::uint64_t best_clients(peak_trials trials) {
   double most_tps = 0;
   for (const peak_trial& t : trials) most_tps = std::max(most_tps, usable_tps(t));
-  if (most_tps == 0) return first_peak_clients;
+  if (most_tps == 0) {
+    std::uint64_t made = first_peak_clients;
+    for (const peak_trial& t : trials) made = t.run.empty() ? made : t.clients;
+    return made;
+  }
   const auto is_near_best = [&](const peak_trial& t) {
     return usable_tps(t) >= share_of_best * most_tps;
   };
@@ -134,17 +138,21 @@ std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t c
                                fmt::format("stop.samples={}", samples)};
   if (!is_trial) return set;
   set.insert(set.end(), {"stop.duration=600ms", "floor=0s"});
-  if (backend_of(usual.lock) != "exec") set.emplace_back("warmup=70ms");
+  // Trials only have to rank the numbers of clients.
+  set.push_back("warmup=" + config::print_duration(usual.warmup / 4));
   return set;
 }
 
-std::optional<message> doubt_about_peak(const report::row& peak) {
+std::optional<message> doubt_about_peak(const report::row& peak,
+                                        const report::utilization& beyond) {
   const report::utilization& busy = peak.busy;
   const auto because = [](const char* id, double share) {
     return message{id, {fmt::format("{:.0f}", 100 * share)}};
   };
   if (!levels_off(peak.trials))
-    return message{"peak_still_rising", {with_separators(peak.clients)}};
+    return message{"peak_still_rising",
+                   {with_separators(peak.clients),
+                    peak.connections == "shared" ? " --connections shared" : ""}};
   if (busy.server_cpu >= run::saturated_cpu_share || busy.server_disk >= run::saturated_fsync_share)
     return std::nullopt;
   if (peak.is_external()) return message{"peak_external_client", {}};
@@ -152,8 +160,8 @@ std::optional<message> doubt_about_peak(const report::row& peak) {
     return because("peak_load_thread", busy.load_thread);
   if (busy.scarce_cores > 1 - run::saturated_cpu_share)
     return because("peak_scarce_cores", busy.scarce_cores);
-  if (busy.client_queues > run::notable_queue_share)
-    return because("peak_client_queues", busy.client_queues);
+  const double queued = std::max(busy.client_queues, beyond.client_queues);
+  if (queued > run::notable_queue_share) return because("peak_client_queues", queued);
   return std::nullopt;
 }
 

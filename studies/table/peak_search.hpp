@@ -42,7 +42,9 @@ std::uint64_t best_clients(peak_trials trials);
 std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t clients,
                                        bool is_trial);
 
-// Why the server may be faster than the row shows, or nothing if it was the limit.
-std::optional<message> doubt_about_peak(const report::row& peak);
+// Why the server may be faster than the row shows, or nothing if it was the limit. `beyond` is of
+// the next trial with more clients, which may have met a limit that the row just avoids.
+std::optional<message> doubt_about_peak(const report::row& peak,
+                                        const report::utilization& beyond = {});
 
 }  // namespace lockmark::cli

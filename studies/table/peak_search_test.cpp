@@ -59,6 +59,7 @@ TEST(peak_search, calls_a_peak_plain_only_if_the_server_was_the_limit) {
   EXPECT_TRUE(doubt_about_peak(searched([](double n) { return n; }, most_peak_clients)));
   report::row level = searched([](double) { return 100.0; }, most_peak_clients);
   EXPECT_FALSE(doubt_about_peak(level));
+  EXPECT_TRUE(doubt_about_peak(level, {.client_queues = 0.7}));
   using report::utilization;
   for (const auto part :
        {&utilization::load_thread, &utilization::scarce_cores, &utilization::client_queues}) {

@@ -217,6 +217,9 @@ void table_maker::measure_group(std::span<const named_target> group) {
       ++runs_begun_;
       progress_.count_run(row->record->failure.empty() && measure(*row, repetition));
       ++row->rounds_done;
+      if (!row->record->trials.empty() && table_.merged(*row->record).bound) {
+        runner_.metrics().mark_as_bound(row->record->name());
+      }
       log_if_done(*row);
     }
     std::ranges::shuffle(all, std::mt19937_64{repetition});

@@ -48,6 +48,7 @@ class table_maker {
   bool searches_peak(const active_row& row, const config::job& job) const;
   planned_run trial_plan(const active_row& row, const config::job& usual,
                          std::uint64_t clients) const;
+  void export_trial(const active_row& row, const report::recorded_run& trial);
   void resume_trials(active_row& row, const config::job& usual);
   // Sets the row's clients. Returns a trial that ended early, which then counts as the row's run.
   std::optional<executed> search_peak(active_row& row, const config::job& usual);

@@ -22,11 +22,17 @@ planned_run table_maker::trial_plan(const active_row& row, const config::job& us
           .is_trial = true};
 }
 
+// The metrics show a trial that counts for its row as an extra repetition.
+void table_maker::export_trial(const active_row& row, const report::recorded_run& trial) {
+  runner_.metrics().add_run(row.record->name(), table_.repeats, trial);
+}
+
 void table_maker::resume_trials(active_row& row, const config::job& usual) {
   for (auto clients = fewest_peak_clients; clients <= most_peak_clients; clients *= 2) {
     const planned_run plan{
         .row = row.record->trial_name(clients), .scenario = "", .job = usual, .is_trial = true};
-    if (const auto earlier = runner_.resumed(plan)) row.record->add_trial(*earlier);
+    const auto earlier = runner_.resumed(plan);
+    if (earlier && row.record->add_trial(*earlier).failed()) export_trial(row, *earlier);
   }
 }
 
@@ -49,11 +55,14 @@ std::optional<executed> table_maker::search_peak(active_row& row, const config::
     try {
       executed done = run_on_warm_servers(row, trial_plan(row, usual, *next));
       const report::row run = report::row_of(done.written);
+      if (!run.complete || run.failed()) export_trial(row, done.written);
       if (!run.complete && !run.failed()) return done;
       note(row.record->add_trial(done.written));
     } catch (const std::runtime_error& e) {
       // The server or this machine may have no room for more clients.
-      if (*next <= first_peak_clients || runner::is_interrupted()) throw;
+      const bool is_too_many =
+          *next > first_peak_clients || dynamic_cast<const too_many_clients*>(&e) != nullptr;
+      if (!is_too_many || runner::is_interrupted()) throw;
       runner_.log(fmt::format("lockmark: {}: {}", printable(row.record->trial_name(*next)),
                               without_logins(e.what())));
       note(not_made);

@@ -75,7 +75,9 @@ void add_trials(const recorded_row& of, report::row& to) {
     }
   }
   if (to.trials.empty() || !to.valid) return;
-  if (const std::optional<message> why = doubt_about_peak(to)) to.mark_low_peak(*why);
+  const auto next = of.trials.upper_bound(to.clients);
+  if (const auto why = doubt_about_peak(to, next == of.trials.end() ? to.busy : next->second.busy))
+    to.mark_low_peak(*why);
 }
 
 }  // namespace
@@ -108,9 +110,9 @@ report::row table_record::merged(const recorded_row& of) const {
   std::vector<report::row> runs;
   runs.reserve(of.runs.size());
   for (const auto& [repetition, run] : of.runs) runs.push_back(run);
-  // A trial's values stay out of the medians, but a lock that failed in one has failed.
+  // A trial counts as a run only if the lock failed in it.
   for (const auto& [clients, trial] : of.trials) {
-    if (trial.failed()) runs.emplace_back(trial).valid = false;
+    if (trial.failed()) runs.push_back(trial);
   }
   report::row r = runs.empty() ? report::row{} : report::merged(std::move(runs));
   add_trials(of, r);
@@ -134,6 +136,7 @@ report::row table_record::merged(const recorded_row& of) const {
     r.reasons.push_back({"table_unmeasured", {of.failure}});
     r.add_obligations(verdicts::ledger_of_error(of.failure));
   }
+  r = with_backend_labels(std::move(r));
   if (!of.sweep_value.empty()) {
     r.sweep = sweep_key + "=" + of.sweep_value;
     // The values of a sweep form one line, even if they add a delay or change an option.
@@ -143,7 +146,7 @@ report::row table_record::merged(const recorded_row& of) const {
   if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
     r.reasons.push_back({"table_few_samples", {with_separators(preset_samples)}});
   }
-  return with_backend_labels(std::move(r));
+  return r;
 }
 
 std::vector<report::row> table_record::checked_rows() const {

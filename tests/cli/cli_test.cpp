@@ -112,7 +112,7 @@ TEST_F(runs, leave_a_log_that_others_read) {
   EXPECT_EQ(said["run"]["complete"], true);
 }
 
-// The table as JSON: the keys that other programs rely on, in every row, and only two others.
+// The table as JSON: the keys that other programs rely on, in every row, and only three others.
 TEST_F(runs, make_a_table_as_json) {
   std::ofstream(dir_ / "targets.yaml") << "mem: 'memory:'\n";
   const ended e = run(dir_.path(), brief({"table", "--targets", (dir_ / "targets.yaml").string(),
@@ -170,9 +170,7 @@ TEST_F(runs, make_a_table_as_json) {
     std::set<std::string> keys;
     for (const auto& [key, value] : row.items()) keys.insert(key);
     // "bound" lists the figures that are lower bounds, "run" names the folder.
-    keys.erase("bound");
-    keys.erase("run");
-    if (row["scenario"] == "peak") keys.erase("peak_search");
+    for (const char* other : {"bound", "run", "peak_search"}) keys.erase(other);
     EXPECT_EQ(keys, contract);
     // Of a machine that stood still there may be fewer attempts than a p99 needs, or none.
     const bool enough = row["samples"] > 1'000;

@@ -21,7 +21,7 @@ UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "%": 0.01, "": 1}
 
 def terminal_rows(text):
     return [re.split(r" {2,}", line) for line in text.splitlines()
-            if re.match(r"(memory|redis|etcd)\S*( \([PD]+\))?( \[[\d,]+\])?  ", line)]
+            if re.match(r"(memory|redis|etcd)\S*( [PD]+)?( \[[\d,]+\])?  ", line)]
 
 
 def markdown_rows(text):

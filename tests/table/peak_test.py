@@ -29,6 +29,16 @@ class Peak(Case):
         for again in (resumed, self.call("report", "out", "--format", "json")):
             self.assertEqual(json.loads(again.stdout), rows)
 
+    def test_a_server_without_room_for_64_connections_still_has_a_peak(self):
+        _, rows = self.table("--on", "local:postgres?max_connections=40", "--locks", "postgres/advisory")
+        self.assertIn(rows[0]["clients"], (4, 8, 16, 32))
+
+    def test_a_row_lock_syncs_only_if_it_inserts_its_rows(self):
+        _, rows = self.table("--on", "local:mysql", "--locks", "mysql/for_update",
+                             "--sweep", "options.rows=existing,on_demand")
+        self.assertEqual([row["syncs_to_disk"] for row in rows], [False, True])
+        self.assertNotIn("update D", (self.path / "out/table.md").read_text())
+
     def test_rows_say_whether_they_pipeline_and_sync(self):
         expected = {"redis/lua": (True, True), "postgres/advisory": (False, False),
                     "postgres/unique_key": (False, True)}
@@ -37,7 +47,7 @@ class Peak(Case):
         self.assertFalse([row for row in rows if "peak_search" in row])
         self.assertEqual({row["lock"]: (row["pipelined"], row["syncs_to_disk"])
                           for row in rows if row["scenario"] == "peak"}, expected, done.text)
-        self.assertIn("redis/lua (PD)", (self.path / "out/report.html").read_text())
+        self.assertIn("redis/lua PD", (self.path / "out/report.html").read_text())
 
 
 if __name__ == "__main__":

@@ -19,8 +19,8 @@ struct overview_column {
 
 constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
-    overview_column{"many keys", peak_scenario, "", 4, "clients"},
-    overview_column{"1 client", latency_scenario, "p50", 3},
+    overview_column{"many keys", peak_scenario, "", 3, "clients"},
+    overview_column{"1 client", latency_scenario, "p50", 4},
     overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
     overview_column{"one hot key", hot_key_scenario, "fairness", 2}};
@@ -39,6 +39,19 @@ row_refs column_of(const std::vector<row_refs>& locks, std::string_view scenario
   return rows;
 }
 
+bool has_search(const row_refs& peaks) {
+  return std::ranges::any_of(peaks, [](const row* r) { return !r->trials.empty(); });
+}
+
+std::vector<overview_column> columns_for(const std::vector<row_refs>& locks, bool is_brief) {
+  std::vector<overview_column> columns;
+  for (overview_column c : overview_columns) {
+    if (is_brief && c.scenario == hot_key_scenario) c.group = "hot key";
+    if (!c.metric.empty() || has_search(column_of(locks, peak_scenario))) columns.push_back(c);
+  }
+  return columns;
+}
+
 sheet_cell clients_cell(const row* r) {
   return {r == nullptr || r->clients == 0 ? "-" : with_separators(r->clients)};
 }
@@ -46,8 +59,9 @@ sheet_cell clients_cell(const row* r) {
 sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
                            const layout_parts& form) {
   const auto t = [&form](std::string_view english) { return translated(english, form.in); };
+  const std::vector<overview_column> columns = columns_for(locks, form.is_brief);
   sheet_table table{.title = "", .columns = {{"", t("lock"), false}}};
-  for (const overview_column& c : overview_columns) {
+  for (const overview_column& c : columns) {
     table.columns.push_back({.group = t(c.group),
                              .name = c.head.empty() ? metric_heading(c.metric, form.in) : t(c.head),
                              .drop_order = form.is_brief ? c.drop_order : 0});
@@ -60,7 +74,7 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
   for (const row_refs& lock : locks) {
     const row& first = *lock.front();
     std::vector<sheet_cell> cells{found.lock_cell(lock, name_with_options(first))};
-    for (const overview_column& c : overview_columns) {
+    for (const overview_column& c : columns) {
       const row* const r = in_scenario(lock, c.scenario);
       cells.push_back(c.metric.empty() ? clients_cell(r) : found.metric_cell(r, c.metric));
     }
@@ -129,8 +143,7 @@ void add_overview(const comparison& c, layout_parts& to) {
   found.add_notes(to);
   to.charts = {overview_chart(locks, found, false, to.in),
                overview_chart(locks, found, true, to.in)};
-  if (const row_refs peaks = column_of(locks, peak_scenario);
-      std::ranges::any_of(peaks, [](const row* r) { return !r->trials.empty(); })) {
+  if (const row_refs peaks = column_of(locks, peak_scenario); has_search(peaks)) {
     for (const bool of_tps : {true, false})
       to.charts.push_back(search_chart(peaks, found, of_tps, to.in));
   }

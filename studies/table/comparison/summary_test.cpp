@@ -60,6 +60,22 @@ TEST(brief_table, shows_ten_locks_and_ends_with_the_answer) {
             EndsWith("Lowest p99 on a hot key: etcd/mutex.\nPASS: all 10 locks held.\n")));
 }
 
+TEST(brief_table, has_room_for_the_clients_and_the_marks) {
+  comparison c = ten_locks();
+  for (row& r : c.rows) {
+    if (r.scenario != peak_scenario) continue;
+    r.clients = 1024;
+    r.trials.resize(1);
+    r.is_pipelined = r.lock.starts_with("redis");
+    r.syncs_to_disk = r.lock.starts_with("mysql");
+    r.mark_low_peak({"peak_external_client", {}});
+  }
+  EXPECT_THAT(one_screen(c),
+              AllOf(ContainsRegex("redis/setnx P +>=200,000 +1,024 +62.7 us +786 ms"),
+                    HasSubstr("* reimplemented. P: pipelined. D: synced to disk. >=: the server "
+                              "may be faster.\n")));
+}
+
 TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
   comparison c = ten_locks();
   for (row& r : c.rows) {

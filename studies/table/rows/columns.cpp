@@ -168,6 +168,21 @@ class metrics_layout {
 
   std::vector<std::string> notes() const {
     std::vector<std::string> all{translated(legend, in_)};
+    for (const auto& [id, mark] : {std::pair{"table_pipelined_rows", &row::is_pipelined},
+                                   std::pair{"table_synced_rows", &row::syncs_to_disk}}) {
+      std::vector<std::string> marked;
+      for (const row& r : rows_) {
+        if (r.*mark != true) continue;
+        const auto differs = [&r, its = mark](const row& other) {
+          return other.*its == false && name_with_options(other) == name_with_options(r);
+        };
+        marked.push_back(name_with_options(r) +
+                         (std::ranges::any_of(rows_, differs)
+                              ? fmt::format(" ({}, {})", r.topology, scenario_text(r, in_))
+                              : ""));
+      }
+      if (!marked.empty()) all.push_back(text_of({id, {joined(distinct(marked))}}, in_));
+    }
     if (std::ranges::any_of(rows_, has_refused_percentile)) {
       all.push_back(text_of({"table_refused", {}}, in_));
     }

@@ -249,17 +249,18 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   }
   const std::string& library = rows.front()->reimplements;
   if (!library.empty()) libraries_.push_back(library);
-  const bool pipelines = std::ranges::count(rows, true, &row::is_pipelined) > 0;
-  const bool syncs = std::ranges::count(rows, true, &row::syncs_to_disk) > 0;
+  // The values of a sweep may differ, and a mark must then hold for all of them.
+  const auto needed = rows.front()->sweep.empty() ? 1 : std::ssize(rows);
+  const bool pipelines = std::ranges::count(rows, true, &row::is_pipelined) >= needed;
+  const bool syncs = std::ranges::count(rows, true, &row::syncs_to_disk) >= needed;
   has_pipelined_ = has_pipelined_ || pipelines;
   has_synced_ = has_synced_ || syncs;
   const std::string mode =
-      pipelines || syncs ? fmt::format(" ({}{})", pipelines ? "P" : "", syncs ? "D" : "") : "";
+      pipelines || syncs ? fmt::format(" {}{}", pipelines ? "P" : "", syncs ? "D" : "") : "";
   return {name + (library.empty() ? "" : "*") + mode + (is_brief_ ? "" : numbered_.mark(messages))};
 }
 
 void findings::add_brief_notes(layout_parts& to) const {
-  if (!libraries_.empty()) to.notes.push_back(sentence_of({"short_reimplemented", {}}, in_));
   // The verdict and the safety column cover the other reasons.
   const auto add = [&](const char* note, finding_type reason) {
     const row_refs rows =
@@ -284,6 +285,11 @@ void findings::add_notes(layout_parts& to) const {
   };
   if (is_brief_ && std::ranges::any_of(rows_, is_low_peak))
     modes.push_back(sentence_of({"short_bound_peak", {}}, in_));
+  if (is_brief_ && !libraries_.empty()) {
+    modes.insert(
+        modes.begin(),
+        sentence_of({modes.empty() ? "short_reimplemented" : "mark_reimplemented", {}}, in_));
+  }
   if (!modes.empty()) to.notes.push_back(joined(modes, {}, " "));
   if (const row_refs refusing = rows_where(rows_, mostly_refuses);
       !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {

@@ -51,6 +51,7 @@ constexpr std::array phrases{
     phrase{"rank", "名次"},
     phrase{"many keys", "多键"},
     phrase{"one client", "单客户端"},
+    phrase{"hot key", "热点键"},
     phrase{"one hot key", "单热点键"},
     phrase{"peak", "峰值"},
     phrase{"short_hold", "短持有"},

@@ -140,7 +140,7 @@ TEST(table, csv) {
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
-            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,\r");
+            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,,,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
@@ -149,7 +149,7 @@ TEST(table, csv) {
       "run has "
       "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
       "redis/setnx,,true,,,,,,undecided,\"UNDECIDED: the run has not ended yet, or was killed\","
-      "undecided,,,,,\r");
+      "undecided,,,,,,,,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
