@@ -44,9 +44,15 @@ bool has_search(const row_refs& peaks) {
 }
 
 std::vector<overview_column> columns_for(const std::vector<row_refs>& locks, bool is_brief) {
+  // Beside a longer name and its marks, the word "clients" does not fit into 80 columns.
+  constexpr std::size_t short_name = 21;
+  const auto has_long_name = [](const row_refs& lock) {
+    return name_with_options(*lock.front()).size() > short_name;
+  };
   std::vector<overview_column> columns;
   for (overview_column c : overview_columns) {
     if (is_brief && c.scenario == hot_key_scenario) c.group = "hot key";
+    if (is_brief && c.metric.empty() && std::ranges::any_of(locks, has_long_name)) c.head = "@";
     if (!c.metric.empty() || has_search(column_of(locks, peak_scenario))) columns.push_back(c);
   }
   return columns;
