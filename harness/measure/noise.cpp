@@ -119,8 +119,10 @@ double stalls::queue_factor() const {
 }
 
 double stalls::delayed_share(double ns) const {
-  // If stalls are frequent, the clients that one has bunched are still together at the next.
-  const double bunched = std::min(rate(ns) * hold_ns, time_share(ns));
+  // A stall bunches the clients that hold a key, and those in the calls before and after the hold.
+  // If stalls are frequent, these clients are still together at the next.
+  const double exposed_ns = hold_ns + (2 * std::min(hold_ns, attempt_ns));
+  const double bunched = std::min(rate(ns) * exposed_ns, time_share(ns));
   const double caught = (safety_factor * rate(std::max(usual_wake_ns, ns / safety_factor)) *
                          (ns < longest_ns() ? attempt_ns : 0)) +
                         (bunched / std::max(least_spare_share, 1 - (2 * bunched)));
