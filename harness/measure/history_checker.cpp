@@ -38,7 +38,8 @@ history_checker::history_checker(const shape& s, const window& w)
                                             s.hides_retries, s.clients_per_instance})),
       exclusion_(keys_, s.clocks, s.holders),
       exposure_(keys_, s.clients, s.competitors, s.holders),
-      tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
+      tokens_(s.lock_has.has(feature::fencing_token) ? s.keys : 1, s.clients,
+              s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(keys_),
       handoffs_(keys_, s.clocks != nullptr),
       waits_({keys_, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
@@ -208,7 +209,10 @@ void history_checker::drop(std::size_t seat) {
       waits_.ended(e, weight_of(e));
       return check_grant(e);
     case event_kind::doubtful: return updates_.doubtful(e);
-    case event_kind::answered: return tokens_.release_unconfirmed(e, use_of(e).token);
+    case event_kind::answered:
+      if (shape_.lock_has.has(feature::fencing_token))
+        tokens_.release_unconfirmed(e, use_of(e).token);
+      return;
     case event_kind::refused: return refused(e);
     case event_kind::promised: exposure_.promised(e); return exclusion_.promised(e);
     case event_kind::pooled:
@@ -256,7 +260,7 @@ void history_checker::add(const unchecked_attempts& totals) {
 [[gnu::always_inline]] inline void history_checker::began(const event& e) {
   handoffs_.began(e);
   waits_.began(e);
-  tokens_.began(e);
+  if (shape_.lock_has.has(feature::fencing_token)) tokens_.began(e);
   exposure_.began(e);
   if (log_) log_->began(e);
 }
