@@ -13,8 +13,8 @@ namespace {
 
 struct overview_column {
   std::string_view group, scenario, metric;  // no metric: the number of clients
-  int drop_order = 0;       // in the brief form
-  std::string_view head{};  // empty: the metric's own heading
+  int drop_order = 0;                        // in the brief form
+  std::string_view head{};                   // empty: the metric's own heading
 };
 
 constexpr std::array overview_columns{

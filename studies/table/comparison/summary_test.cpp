@@ -70,10 +70,12 @@ TEST(brief_table, has_room_for_the_clients_and_the_marks) {
     r.syncs_to_disk = r.lock.starts_with("mysql");
     r.mark_low_peak({"peak_external_client", {}});
   }
-  EXPECT_THAT(one_screen(c),
-              AllOf(ContainsRegex("redis/setnx P +>=200,000 +1,024 +62.7 us +786 ms"),
-                    HasSubstr("* reimplemented. P: pipelined. D: synced to disk. >=: the server "
-                              "may be faster.\n")));
+  EXPECT_THAT(
+      one_screen(c),
+      AllOf(
+          ContainsRegex("redis/setnx P +>=200,000 +1,024 +62.7 us +786 ms"),
+          HasSubstr(
+              "* reimplemented. P: pipelined. D: synced to disk. >=: the server may do more.\n")));
 }
 
 TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
