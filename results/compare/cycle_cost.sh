@@ -26,7 +26,7 @@ count() {
   echo "$(awk '/^summary:/ { print $2 }' "$work/counts") $(value_in counts granted)"
 }
 
-environment
+environment "$(valgrind --version)"
 echo '| build | instructions per cycle | memory with a million keys, MB |'
 echo '|---|---|---|'
 for bin in "$other" "$bin"; do

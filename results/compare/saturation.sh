@@ -2,7 +2,7 @@
 # Usage: results/compare/saturation.sh
 #
 # Compares lockmark's throughput over a shared connection with the most that a local Redis server
-# can do. Takes about a minute and prints a Markdown report. See results/capacity/README.md for the
+# can do. Takes about a minute and prints a Markdown report. See results/compare/peak.md for the
 # method and published results.
 #
 # Environment variables:
