@@ -111,7 +111,9 @@ std::optional<misfit> find_timeline_misfit(const job& j) {
   if (j.burst > 0 && (!j.stages.empty() || !j.trace_file.empty())) {
     return misfit{"load.burst", "cannot be combined with load.stages or a trace"};
   }
-  if (!j.stages.empty() && !j.arrives_by_rate()) {
+
+  const auto is_rate = [](const auto& key) { return key.second.find('/') != std::string::npos; };
+  if (j.ramps_clients() && std::ranges::any_of(j.stages, is_rate)) {
     return misfit{"load.loop",
                   "must be open, poisson or partly_open, because load.stages sets an arrival rate"};
   }
@@ -150,6 +152,8 @@ void follow_timeline(job& j) {
     j.cycles = 0;
   } else if (const duration length = stages_of(j).length(); length > 0ns) {
     j.stop_duration = j.stop_at_most = std::max<duration>(length, 1ms);
+    if (j.ramps_clients())
+      j.clients = (stages_of(j).most_clients() + j.instances - 1) / j.instances;
   }
 }
 
@@ -274,8 +278,8 @@ option_table<job> load_keys() {
             "attempts are dropped and counted"),
     declare_group("load.stages", &job::stages,
               "list of stages such as {duration: 30s, target: 500/s}; each ramps the rate from "
-              "the previous rate (initially load.rate, or 0) to its target, and together they "
-              "replace the stop conditions"),
+              "the previous rate (initially load.rate, or 0) to its target, or in a closed loop "
+                  "the number of clients, and together they replace the stop conditions"),
       declare("connections", &job::connections, "auto",
               "how the clients of an instance connect: one connection each (per_client), through "
               "a pool, or pipelined over one connection (shared); auto is shared for ZooKeeper "
@@ -331,6 +335,9 @@ option_table<job> workload_keys() {
     declare("retry", &job::retry, "jittered(1ms, 20ms)",
             "how long a client pauses before it retries a busy lock; applies only to locks that "
             "poll"),
+    declare("max_retries", &job::max_retries, "none",
+            "maximum number of retries after a busy lock or a conflict; with none, only the wait "
+            "timeout ends them"),
     declare("reentrancy", &job::reentrancy, "1", {1, 100},
             "number of nested acquisitions by each holder; values above 1 need a reentrant lock"),
     declare("read_share", &job::read_share, "0", {0.0, 1.0},
@@ -404,7 +411,12 @@ bool job::is_standby() const {
 }
 
 stage_list stages_of(const job& staged) {
+  if (staged.ramps_clients()) return read_client_stages(staged.stages);
   return read_stages(staged.stages, staged.rate ? staged.rate->per_second() : 0);
+}
+
+double job::active_clients() const {
+  return ramps_clients() ? stages_of(*this).mean_clients() : static_cast<double>(clients_in_all());
 }
 
 job default_job() {
@@ -435,7 +447,12 @@ job job_file::resolve(const std::vector<std::string>& assignments) const {
   if (is_assigned("stop.duration") && !is_assigned("stop.at_most")) {
     result.stop_at_most = std::max(result.stop_at_most, result.stop_duration);
   }
+  const std::uint64_t chosen_clients = result.clients;
   follow_timeline(result);
+  if (is_assigned("load.clients") && result.clients != chosen_clients) {
+    throw config_error(
+        "load.clients: has no effect, because load.stages sets the number of clients");
+  }
   if (result.trace_file.empty() && !result.trace_columns.empty())
     throw config_error("trace.file: is required when trace.columns is set; use --trace FILE");
   if (const auto wrong = find_misfit(result)) {
@@ -487,7 +504,7 @@ std::string print_job(const job& printed) {
   auto settings = write_all(the_options(), printed);
   // Releases that predate these keys can still read a job that does not use them.
   for (const char* key : {"prefix", "connections", "probe", "cooldown", "trace.columns",
-                          "load.burst", "keys_per_attempt", "key_order", "work"}) {
+                          "load.burst", "keys_per_attempt", "key_order", "work", "max_retries"}) {
     const auto row = std::ranges::find(the_options(), key, &option<job>::name);
     std::erase(settings, std::pair(row->name, row->fallback));
   }

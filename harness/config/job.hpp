@@ -111,6 +111,7 @@ struct job {
   duration lease{};
   bool renew{};
   retry_policy retry;
+  std::optional<std::uint64_t> max_retries;  // for each key; unset: until the wait timeout
   std::uint64_t reentrancy{};
   double read_share{};    // of attempts, 0..1; 0: none
   duration rtt{};         // added to each round trip between clients and servers; 0: none
@@ -136,6 +137,9 @@ struct job {
 
   std::uint64_t clients_in_all() const { return instances * clients; }
   bool arrives_by_rate() const { return loop != loop_kind::closed; }
+  bool ramps_clients() const { return !arrives_by_rate() && !stages.empty(); }
+  // The mean number of clients that take part. It is below clients_in_all() only in such a ramp.
+  double active_clients() const;
   // Whether stages, a trace or a burst determine when the measurement starts and ends.
   bool has_timeline() const { return !stages.empty() || !trace_file.empty() || burst > 0; }
   // Whether every hold outlasts the run, so that the other clients can only stand by.

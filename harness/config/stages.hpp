@@ -1,10 +1,13 @@
 // The job key `load.stages`. As in k6, each stage changes the rate linearly from the previous rate
-// to its target. A stage with a duration of 0s is a step.
+// to its target, or in a closed loop the number of clients. A stage with a duration of 0s is a
+// step.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/time/clock.hpp"
@@ -16,6 +19,9 @@ struct load_stage {
   duration length{};
   double from_per_s = 0;
   double to_per_s = 0;
+  // In a closed loop, whose rates are 0.
+  double from_clients = 0;
+  double to_clients = 0;
 };
 
 struct stage_list {
@@ -29,9 +35,18 @@ struct stage_list {
     return stages.empty() ? duration{} : stages.back().start + stages.back().length;
   }
   double mean_per_s() const;
+  double mean_clients() const;
+  std::uint64_t most_clients() const;
+  // The first time from `at` on at which client number `rank` (from 0) takes part, or nothing. The
+  // number of clients is rounded to the nearest, and the warm-up has the initial number.
+  std::optional<duration> next_active(std::uint64_t rank, duration at) const;
 };
 
 // `keys` are "1.duration", "1.target" and so on.
 stage_list read_stages(const std::map<std::string, std::string>& keys, double start_per_s);
+// The same for a closed loop, which starts with no clients.
+stage_list read_client_stages(const std::map<std::string, std::string>& keys);
+// Whether a target has the form "50clients" or "50vus".
+bool names_clients(std::string_view target);
 
 }  // namespace lockmark::config

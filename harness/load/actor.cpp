@@ -41,7 +41,7 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       number_(number),
       within_(within),
       notes_answers_(s.notes_answers || s.job.arrives_by_rate() || !s.job.think.always_zero() ||
-                     s.has_steps),
+                     s.has_steps || s.job.ramps_clients()),
       random_(s.job.seed, number),
       wake_(s.where) {}
 
@@ -314,6 +314,7 @@ task<bool> actor::retry() {
   if (ending_ != ending::refused || refusal_ == refusal::deadline || hurry_) co_return false;
   // After any other refusal, the attempt may have lost its earlier keys.
   if (refusal_ == refusal::deadlock || (holding_ && refusal_ != refusal::busy)) co_return false;
+  if (failures_ > stage_.job.max_retries.value_or(UINT64_MAX)) co_return false;
   auto pause = stage_.job.retry.next_pause(failures_, random_);
   if (refusal_ == refusal::unavailable) {
     pause = std::max(pause.value_or(0ns), least_pause_when_unavailable);

@@ -43,6 +43,8 @@ std::string_view key_that_needs_calls(const config::job& job) {
   if (job.workload != "auto" && job.workload != "mutex") return "workload";
   if (!job.faults.empty()) return "faults";
   if (job.renew) return "renew";
+  if (job.max_retries) return "max_retries";
+  if (job.ramps_clients()) return "load.stages";
   if (job.reentrancy > 1) return "reentrancy";
   if (job.guard != config::guard_kind::none) return "guard";
   if (job.holder != config::holder_kind::careless) return "holder";

@@ -70,10 +70,13 @@ duration patience_for_reports(const worker_setup& c) {
 
 struct worker::client_slot {
   client_slot(loop& l, const stage& s, session& lock, std::uint32_t number, std::uint32_t within)
-      : who(s, lock, number, within), called(l) {}
+      : who(s, lock, number, within),
+        called(l),
+        rank((within * s.job.instances) + (number / s.job.clients)) {}
   actor who;
   signal called;  // open loops: `next` is due, or the run is over
   std::optional<due> next;
+  std::uint64_t rank;  // in a ramp, which adds clients to the instances in turn
 };
 
 worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
@@ -363,10 +366,15 @@ task<void> worker::call_clients() {
 // Each client starts its next attempt when the last one has ended and its think time is over.
 task<void> worker::closed_loop(client_slot& s) {
   const bool thinks = !setup_.job.think.always_zero();
+  const bool ramps = setup_.job.ramps_clients();
   // Workers on agents are told about the start in advance.
   if (start_ > loop_.now() && !stopping_) co_await s.who.pause_until(start_);
   time_point intended = loop_.now();
   while (!stopping_) {
+    if (ramps) {
+      intended = co_await wait_for_stage(s, intended);
+      if (stopping_) break;
+    }
     const std::uint64_t turn = loop_.turn();
     s.who.begin(intended, lateness::timer);
     co_await setup_.what.attempt(s.who);
@@ -380,6 +388,15 @@ task<void> worker::closed_loop(client_slot& s) {
       co_await loop_.yield();  // nothing in this attempt had to wait: let the others run
     }
   }
+}
+
+// Returns the time from which the stages include this client again.
+task<time_point> worker::wait_for_stage(client_slot& s, time_point ready) {
+  const time_point origin = start_ + setup_.job.warmup;
+  const time_point active =
+      origin + stages_.next_active(s.rank, ready - origin).value_or(config::longest_duration);
+  if (active > ready) co_await s.who.pause_until(active);
+  co_return active;
 }
 
 // Calls a client for every arrival of the schedule, at its intended time and never earlier.

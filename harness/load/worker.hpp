@@ -108,6 +108,7 @@ class worker {
   task<void> keep_busy(client_slot& s);
   task<void> call_clients();
   task<void> closed_loop(client_slot& s);
+  task<time_point> wait_for_stage(client_slot& s, time_point ready);
   task<void> dispatch();
   task<void> serve(client_slot& s);
   task<void> make_attempts(client_slot& s, due first);
@@ -134,6 +135,7 @@ class worker {
   attempt_log log_;
   pace::attempt_mix mix_;
   stage stage_;
+  const config::stage_list stages_ = config::stages_of(setup_.job);
 
   // Of this worker's n-th session.
   std::uint32_t instance_number(std::size_t n) const {

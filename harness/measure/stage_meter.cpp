@@ -119,6 +119,8 @@ std::vector<stage_result> stage_meter::results(duration end) const {
     if (const duration ran = end - s.offered.start; ran < s.offered.length) {
       const double share = std::chrono::duration<double>(ran) / s.offered.length;
       r.offered.to_per_s = std::lerp(s.offered.from_per_s, s.offered.to_per_s, share);
+      r.offered.to_clients =
+          std::round(std::lerp(s.offered.from_clients, s.offered.to_clients, share));
       r.offered.length = ran;
     }
     r.attempts = s.responses.count() + s.failed;

@@ -35,6 +35,11 @@ json stage_data(const json& stage) {
       {"p50", shown_percentile(stage.at("response_p50_ns"), look(stage, {"response_p50_refused"}))},
       {"p99",
        shown_percentile(stage.at("response_p99_ns"), look(stage, {"response_p99_refused"}))}};
+  if (stage.contains("to_clients")) {
+    const json& from = stage.at("from_clients");
+    data["offered"] = (from == stage.at("to_clients") ? "" : shown(from) + " to ") +
+                      counted(count_of(stage.at("to_clients")), "client");
+  }
   std::string note;
   if (stage.at("dropped") != 0) note = fmt::format("{} dropped", stage.at("dropped").dump());
   if (stage.at("follows_spike") == true) {
@@ -55,9 +60,10 @@ json stage_data(const json& stage) {
   }
   data["note"] = note;
   const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
-  data["text"] = with_plain_numbers(fmt::format(
-      "{}: offered {}, granted {}, success {}, p50 {}, p99 {}{}{}", part("period"), part("offered"),
-      part("granted"), part("success"), part("p50"), part("p99"), note.empty() ? "" : "; ", note));
+  data["text"] = with_plain_numbers(
+      fmt::format("{}: {}{}, granted {}, success {}, p50 {}, p99 {}{}{}", part("period"),
+                  stage.contains("to_clients") ? "" : "offered ", part("offered"), part("granted"),
+                  part("success"), part("p50"), part("p99"), note.empty() ? "" : "; ", note));
   return data;
 }
 

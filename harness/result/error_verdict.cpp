@@ -24,8 +24,7 @@ bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
 
 // A long outage or a call that hangs produces few failures, so their time is judged too.
 double failing_time_share(const result& r) {
-  const auto client_ns =
-      static_cast<double>(r.window_ns) * static_cast<double>(r.job.clients_in_all());
+  const auto client_ns = static_cast<double>(r.window_ns) * r.job.active_clients();
   return client_ns > 0 ? static_cast<double>(unexcused_trouble(r).errors.failed_ns) / client_ns : 0;
 }
 

@@ -173,8 +173,8 @@ std::optional<cause> find_outage(const result& r, double busy_ns) {
       stall_ns < gaps_per_outage * (usual_gap_ns - hold_ns))
     return std::nullopt;
   // In an open loop, the attempts in the backlog wait as well.
-  const double waiting = r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9
-                                                 : static_cast<double>(r.job.clients_in_all());
+  const double waiting =
+      r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9 : r.job.active_clients();
   const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
   if (waiting * stall_ns < notable_share * all_ns) return std::nullopt;
   return outage(server_kept_replying(r) ? "bottleneck_no_grant" : "bottleneck_stall",

@@ -43,7 +43,8 @@ bool calls_queue(const result& r, const wait_analysis& waits) {
 // A client that has waited since the warm-up has no attempt in the profile.
 std::size_t unserved_clients(const result& r) {
   constexpr std::uint64_t fewest_grants_each = 10;
-  if (r.job.arrives_by_rate() || r.found.grants < fewest_grants_each * r.job.clients_in_all())
+  if (r.job.arrives_by_rate() || r.job.ramps_clients() ||
+      r.found.grants < fewest_grants_each * r.job.clients_in_all())
     return 0;
   return static_cast<std::size_t>(std::ranges::count(r.found.grants_by_client, 0U));
 }
@@ -76,8 +77,7 @@ bool fails_without_overload(const result& r) {
 }
 
 double thinking_share(const result& r, const wait_analysis& waits) {
-  return 1 - (waits.busy_ns() / static_cast<double>(r.window_ns) /
-              static_cast<double>(r.job.clients_in_all()));
+  return 1 - (waits.busy_ns() / static_cast<double>(r.window_ns) / r.job.active_clients());
 }
 
 // On shared connections, lockmark and the server take turns, so neither needs a whole core.

@@ -81,6 +81,9 @@ json stages_section(const result& r) {
          {"granted_p50_ns", s.granted_p50_ns ? json(*s.granted_p50_ns) : json()},
          {"follows_spike", s.follows_spike},
          {"recovery_ns", s.recovery ? json(s.recovery->count()) : json()}});
+    if (!r.job.ramps_clients()) continue;
+    all.back()["from_clients"] = std::llround(s.offered.from_clients);
+    all.back()["to_clients"] = std::llround(s.offered.to_clients);
   }
   return all;
 }

@@ -46,7 +46,8 @@ bool releases_free_their_keys(const result& r) {
 
 // Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
 bool retries_explain(const result& r, double first_tries, double wait_ns, double gap_ns) {
-  if (r.job.retry.kind == config::retry_policy::shape::none) return false;
+  if (r.job.retry.kind == config::retry_policy::shape::none || r.job.max_retries == 0U)
+    return false;
   const double retries = static_cast<double>(r.totals.counts[counter::tries]) - first_tries;
   return 100 * retries > first_tries && gap_ns <= 2 * wait_ns / retries;
 }

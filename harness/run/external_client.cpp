@@ -19,7 +19,7 @@ double mean_clients_in(const result& r, series phase) {
 // grant travels to lockmark and its release travels back, which takes as long as one call's IPC.
 double pipe_share(const result& r) {
   const double in_pipe = mean_clients_in(r, series::pipe);
-  const auto clients = static_cast<double>(r.job.clients_in_all());
+  const double clients = r.job.active_clients();
   const double places = static_cast<double>(r.job.key_count()) * r.holders;
   const bool excludes = r.holders > 0 && r.job.read_share == 0;
   return std::min(1.0, std::max(2 * in_pipe / clients, excludes ? in_pipe / places : 0));

@@ -151,7 +151,7 @@ noise::evidence noise_evidence_of(const result& r) {
 
   const double hold_ns = planned_hold_ns(r);
   const double attempts_per_client =
-      static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.clients_in_all());
+      static_cast<double>(r.totals.counts.due()) / r.job.active_clients();
   if (r.job.arrives_by_rate() && r.job.burst == 0) {
     const double turn_ns = hold_ns + quantile_ns(series::release, 0.5);
     host.utilization = std::max(
@@ -199,7 +199,8 @@ std::optional<message> few_took_most(const result& r) {
   std::vector<std::uint64_t> grants = r.found.grants_by_client;
   const auto all = static_cast<double>(std::accumulate(grants.begin(), grants.end(), 0ULL));
   const auto n = static_cast<double>(grants.size());
-  if (r.job.arrives_by_rate() || all < 5 * n || all == 0) return std::nullopt;
+  if (r.job.arrives_by_rate() || r.job.ramps_clients() || all < 5 * n || all == 0)
+    return std::nullopt;
   double squares = 0;
   for (const std::uint64_t g : grants) squares += static_cast<double>(g) * static_cast<double>(g);
   const double in_effect = all * all / squares;

@@ -371,7 +371,8 @@ class run_evidence {
         at("/fairness/worst_success/granted") == 0 &&
         count("/fairness/worst_success/attempts") >= attempts_of_shut_out_client;
     const bool was_passed_over =
-        at("/run/loop") == "closed" && at("/fairness/grants_per_client_min") == 0 &&
+        at("/run/loop") == "closed" && at("/stages").empty() &&
+        at("/fairness/grants_per_client_min") == 0 &&
         count("/fairness/grants_per_client_max") >= grants_beside_shut_out_client;
     const bool waited_throughout =
         at("/fairness/grants_per_client_min") == 0 &&

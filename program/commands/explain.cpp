@@ -35,6 +35,11 @@ std::string pause_of(const job& j) {
 std::string describe_stages(const job& j) {
   std::vector<std::string> parts;
   for (const config::load_stage& s : config::stages_of(j).stages) {
+    if (j.ramps_clients()) {
+      parts.push_back(fmt::format("{} from {:.0f} to {:.0f} clients", print_duration(s.length),
+                                  s.from_clients, s.to_clients));
+      continue;
+    }
     const std::string from =
         s.from_per_s == s.to_per_s ? "" : fmt::format("{:g}/s to ", s.from_per_s);
     parts.push_back(fmt::format("{} at {}{:g}/s", print_duration(s.length), from, s.to_per_s));
@@ -51,6 +56,7 @@ std::string load_of(const job& j) {
   if (!j.trace_file.empty())
     return fmt::format("Replay of {} at {:g} times its recorded speed, with {}.", j.trace_file,
                        j.trace_speed, clients_of(j));
+  if (j.ramps_clients()) return fmt::format("Closed loop in stages: {}.", describe_stages(j));
   if (!j.stages.empty())
     return fmt::format("Open loop in stages, with {}: {}.", clients_of(j), describe_stages(j));
   const std::string rate = j.rate ? config::print_rate(*j.rate) : "";

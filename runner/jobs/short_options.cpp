@@ -90,7 +90,13 @@ void add_stages(std::vector<std::string>& set, const short_options& given, const
         fmt::format("load.stages.{}.duration={}", n, in_seconds_if_bare(stage.substr(0, colon))));
     set.push_back(fmt::format("load.stages.{}.target={}", n, stage.substr(colon + 1)));
   }
-  if (!job.arrives_by_rate()) set.insert(set.end(), {"load.loop=open", "load.think=0s"});
+  if (std::ranges::any_of(given.stages, config::names_clients)) {
+    if (!given.rate.empty())
+      throw usage_error("--rate: cannot be used with stages that set the number of clients");
+    set.insert(set.end(), {"load.loop=closed", "load.rate=none", "load.cycles=0"});
+  } else if (!job.arrives_by_rate()) {
+    set.insert(set.end(), {"load.loop=open", "load.think=0s"});
+  }
 }
 
 // A replay has no warm-up and lasts as long as the trace, unless other options say otherwise.

@@ -31,7 +31,9 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   };
   const std::uint64_t clients = job.clients_in_all();
   // The clients of an open loop can differ between locks.
-  if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
+  if (job.ramps_clients()) {
+    add("clients", "load_client_stages", {with_separators(config::stages_of(job).most_clients())});
+  } else if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
     add("clients", clients == 1 ? "load_one_client" : "load_clients", {with_separators(clients)});
   }
   if (!job.trace_file.empty()) {
@@ -60,6 +62,7 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
     add("work", "load_work", {config::text_form<work_pool>::print(job.work)});
   if (clients > 1 && job.operations.empty())
     add("wait", "load_wait", {config::print_duration(job.wait)});
+  if (job.max_retries) add("max_retries", "load_max_retries", {with_separators(*job.max_retries)});
   if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
   if (!job.faults.empty()) add("faults", "load_faults", {});
   if (!swept.empty()) add("", "load_swept", {swept});

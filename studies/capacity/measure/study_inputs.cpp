@@ -90,7 +90,8 @@ findings first_findings(subject what, const config::job& job, const settings& s,
   } else {
     f.demand = demand_of(job, f.what.holders, s.objectives);
   }
-  const bool tries_once = f.what.polls && job.retry.kind == config::retry_policy::shape::none;
+  const bool tries_once = f.what.polls && (job.retry.kind == config::retry_policy::shape::none ||
+                                           job.max_retries == 0U);
   f.demand.patience_s = tries_once ? 0 : f.wait_s;
   if (f.hottest_period) f.hottest_period->demand.patience_s = f.demand.patience_s;
   f.trace = std::move(trace);
