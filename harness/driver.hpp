@@ -35,6 +35,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -47,6 +48,7 @@
 #include "harness/base/key_space.hpp"
 #include "harness/features.hpp"
 #include "harness/outcome.hpp"
+#include "harness/resource.hpp"
 
 namespace lockmark {
 
@@ -189,6 +191,9 @@ class session {
   virtual task<outcome<nothing>> work(request) {
     throw std::logic_error("work() was called on a session without a pool");
   }
+
+  // Null unless the session has the rows of a job that writes.
+  virtual row_session* rows() { return nullptr; }
 
   // False once the server may have freed what this session holds (expired session, lost connection
   // of a session-bound lock). A later acquire may revive it.
@@ -354,6 +359,11 @@ class driver {
     throw std::logic_error("commits() was called on a lock that is not optimistic");
     co_return std::vector<std::uint64_t>{};
   }
+
+  // REQUIRES: the driver's sessions have rows(). Throws no_server.
+  virtual task<stock_totals> count_stock(loop&, time_point) {
+    throw std::logic_error("count_stock() was called on a driver without rows");
+  }
 };
 
 // The kind of safety that a lock offers, in the words of the table.
@@ -387,6 +397,7 @@ struct driver_setup {
   names run_names;
   option_values options;     // every option of the lock, checked
   std::string client_log{};  // the file for an external client's standard error; empty: none
+  std::optional<std::uint64_t> stock{};  // of each row, if the job writes; 0: unlimited
 };
 
 // What an acquire and its release cost where nobody competes, once connected.
@@ -420,6 +431,8 @@ struct lock_kind {
   connection_support connections =
       connection_support::none("it runs inside lockmark and has no connections");
   bool takes_any_option = false;  // options that are not listed are passed on unchecked
+  row_place rows = row_place::second_target;
+  bool is_control = false;  // it is expected to lose updates
 };
 
 // The locks of one backend, all with the same connection modes.

@@ -18,6 +18,7 @@ struct plan {
   bool works = false;          // the holder borrows a second connection
   // All keys in the order of taking them, for a workload that has steps. Otherwise empty.
   std::span<const std::uint32_t> keys{};
+  bool writes = false;  // the holder updates the rows of its keys
 };
 
 }  // namespace lockmark

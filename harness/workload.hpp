@@ -41,6 +41,12 @@ class client {
   // Spends todo().hold in the critical section, renewing the lease if the job asks for it.
   virtual task<void> hold() = 0;
 
+  // Replaces hold() if todo().writes: reads the rows, holds and writes them. Returns whether it
+  // wrote.
+  virtual task<bool> update_rows() = 0;
+  // Follows the last release of such an attempt, and commits unless that has been done.
+  virtual task<void> finish_update() = 0;
+
   // A nested acquire or release of a lock already held; not stamped.
   virtual request nested() = 0;
   virtual void broke(std::string_view what) = 0;  // a broken promise of the lock

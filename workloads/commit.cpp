@@ -19,8 +19,14 @@ class commit_workload final : public workload {
     const request reading = me.ask();
     const auto version = co_await me.lock().acquire(reading);
     if (!me.read(version)) co_return false;
-    if (me.todo().hold > duration::zero()) co_await me.hold();
+    bool has_change = true;
+    if (me.todo().writes) {
+      has_change = co_await me.update_rows();
+    } else if (me.todo().hold > duration::zero()) {
+      co_await me.hold();
+    }
     const request writing = me.committing();
+    if (!has_change) co_return me.committed(nothing{});
     const auto written = co_await me.lock().release(writing);
     co_return me.committed(written);
   }

@@ -60,7 +60,11 @@ class mutex_workload final : public workload {
     }
     nesting inner;
     if (me.todo().depth > 1) co_await enter_again(me, inner);
-    if (me.todo().hold > duration::zero()) co_await me.hold();
+    if (me.todo().writes) {
+      co_await me.update_rows();
+    } else if (me.todo().hold > duration::zero()) {
+      co_await me.hold();
+    }
     if (inner.held > 0) co_await leave_inner(me, inner);
     const request r = me.giving_back();
     if (inner.uncertain > 0) {
@@ -68,6 +72,7 @@ class mutex_workload final : public workload {
     } else {
       me.gave_back(co_await me.lock().release(r));
     }
+    if (me.todo().writes) co_await me.finish_update();
   }
 };
 

@@ -29,11 +29,16 @@ class transaction_workload final : public workload {
  public:
   task<void> attempt(client& me) const override {
     const bool is_ready = co_await get_ready(me);
-    if (is_ready && me.todo().hold > duration::zero()) co_await me.hold();
+    if (is_ready && me.todo().writes) {
+      co_await me.update_rows();
+    } else if (is_ready && me.todo().hold > duration::zero()) {
+      co_await me.hold();
+    }
     while (me.has_keys()) {
       const request r = me.giving_back();
       me.gave_back(co_await me.lock().release(r));
     }
+    if (is_ready && me.todo().writes) co_await me.finish_update();
   }
 };
 

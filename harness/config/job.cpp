@@ -140,9 +140,9 @@ void follow_burst(job& j) {
 }
 
 // Stages replace the stop conditions, and a trace replaces the loop. A standby job has no warm-up,
-// because its only grant would fall into it.
+// because its only grant would fall into it, and a finite stock would be sold in it.
 void follow_timeline(job& j) {
-  if (j.is_standby()) j.warmup = 0ns;
+  if (j.is_standby() || j.stock > 0) j.warmup = 0ns;
   if (!j.has_timeline()) return;
   if (j.burst > 0 && j.stages.empty() && j.trace_file.empty()) return follow_burst(j);
   j.stop_samples = j.stop_owner_changes = 0;
@@ -172,12 +172,25 @@ std::optional<misfit> find_stop_misfit(const job& j) {
   return std::nullopt;
 }
 
+std::optional<misfit> find_resource_misfit(const job& j) {
+  if (!j.writes() && (!j.resource_target.empty() || j.stock > 0 || j.is_control)) {
+    return misfit{"resource.write",
+                  "is required when another resource key is set; use resource.write=locked"};
+  }
+  if (j.writes() && j.read_share > 0) {
+    return misfit{"read_share",
+                  "cannot be combined with resource.write, because every holder updates its row"};
+  }
+  return std::nullopt;
+}
+
 std::optional<misfit> find_misfit(const job& j) {
   if (auto found = find_name_misfit(j)) return found;
   if (auto found = find_timeline_misfit(j)) return found;
   if (auto found = find_load_misfit(j)) return found;
   if (auto found = find_stop_misfit(j)) return found;
   if (auto found = find_attempt_misfit(j)) return found;
+  if (auto found = find_resource_misfit(j)) return found;
   return find_fault_problem(j.faults);
 }
 
@@ -354,6 +367,23 @@ option_table<job> workload_keys() {
   };
 }
 
+option_table<job> resource_keys() {
+  return {
+    declare("resource.write", &job::write, "none",
+            "whether each holder reads a database row, holds, updates the row and commits: before "
+            "the release (locked), after it (early_release), or with a row that rejects stale "
+            "fencing tokens (fenced)"),
+    declare("resource.target", &job::resource_target, "",
+            "SQL database that has the rows; if omitted, the lock's own database, or a local one "
+            "for a lock on local servers"),
+    declare("resource.stock", &job::stock, "0", {0, 1'000'000'000'000},
+            "number of items in each row, of which every commit sells one; a finite stock replaces "
+            "the warm-up, and 0 means unlimited"),
+    declare("resource.control", &job::is_control, "false",
+            "whether the run is a control, whose lost updates are expected and do not fail it"),
+  };
+}
+
 option_table<job> run_control_keys() {
   return {
     declare("probe", &job::probe, "true",
@@ -398,6 +428,7 @@ option_table<job> run_control_keys() {
 option_table<job> job_options() {
   option_table<job> all = load_keys();
   for (option<job>& row : workload_keys()) all.push_back(std::move(row));
+  for (option<job>& row : resource_keys()) all.push_back(std::move(row));
   for (option<job>& row : run_control_keys()) all.push_back(std::move(row));
   return all;
 }
@@ -509,7 +540,8 @@ std::string print_job(const job& printed) {
     std::erase(settings, std::pair(row->name, row->fallback));
   }
   std::erase_if(settings, [&](const auto& s) {
-    return printed.trace_file.empty() && s.first.starts_with("trace.");
+    return (printed.trace_file.empty() && s.first.starts_with("trace.")) ||
+           (!printed.writes() && s.first.starts_with("resource."));
   });
   return print_settings(settings);
 }

@@ -69,6 +69,17 @@ struct text_form<work_pool> : text_names<work_pool, work_pool_names> {
   static constexpr std::string_view what = "none, same_pool or other_pool";
 };
 
+// Whether holders update a database row, and how. See harness/resource.hpp.
+enum class write_mode : std::uint8_t { none, locked, early_release, fenced };
+
+inline constexpr std::array<std::string_view, 4> write_mode_names{"none", "locked", "early_release",
+                                                                  "fenced"};
+
+template <>
+struct text_form<write_mode> : text_names<write_mode, write_mode_names> {
+  static constexpr std::string_view what = "none, locked, early_release or fenced";
+};
+
 // Meanings, units, defaults and bounds of the members are in job_options() (job.cpp). A job{} is
 // all zeros and not valid, so begin with default_job().
 struct job {
@@ -118,6 +129,10 @@ struct job {
   duration rtt_jitter{};  // up to so much more, drawn anew for each message; 0: none
   duration session_timeout{};
   guard_kind guard{};
+  write_mode write{};
+  std::string resource_target;  // may contain a password; empty: the default
+  std::uint64_t stock{};        // of each key; 0: unlimited
+  bool is_control{};
 
   bool probe{};
   duration warmup{};
@@ -137,6 +152,7 @@ struct job {
 
   std::uint64_t clients_in_all() const { return instances * clients; }
   bool arrives_by_rate() const { return loop != loop_kind::closed; }
+  bool writes() const { return write != write_mode::none; }
   bool ramps_clients() const { return !arrives_by_rate() && !stages.empty(); }
   // The mean number of clients that take part. It is below clients_in_all() only in such a ramp.
   double active_clients() const;

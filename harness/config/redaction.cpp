@@ -99,6 +99,7 @@ bool sets_a_variable(std::string_view command) {
 }  // namespace
 
 job redacted(job whole) {
+  whole.resource_target = redacted_argument(whole.resource_target);
   for (auto& [key, text] : whole.faults) {
     if (names_a_command(key)) text = shown_command(text);
   }

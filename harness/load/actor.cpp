@@ -41,7 +41,7 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       number_(number),
       within_(within),
       notes_answers_(s.notes_answers || s.job.arrives_by_rate() || !s.job.think.always_zero() ||
-                     s.has_steps || s.job.ramps_clients()),
+                     s.has_steps || s.job.ramps_clients() || s.job.writes()),
       random_(s.job.seed, number),
       wake_(s.where) {}
 
@@ -53,6 +53,7 @@ plan actor::draw(std::optional<std::uint64_t> arrival) {
 
 void actor::begin(time_point intended, lateness why, std::optional<std::uint64_t> arrival) {
   plan_ = draw(arrival);
+  plan_.writes = rows_ != nullptr;
   if (stage_.has_steps) logged_.keys = plan_.keys = keys_;
   reset_attempt(intended, why);
 }
@@ -105,6 +106,7 @@ void actor::reset_attempt(time_point intended, lateness why) {
 
 void actor::end() {
   if (ending_ != ending::granted) finish(current_time());
+  if (plan_.writes) count_write();
   in_attempt_ = false;
 }
 
@@ -198,8 +200,9 @@ request actor::ask() {
     start();
   } else if (!waiting_) {
     ask_for_next_key();
-  } else if (step_ > 1) {
-    asked_ = current_time();
+  } else {
+    if (step_ > 1) asked_ = current_time();
+    if (counted_) ++stage_.recorder.current().writes.retries;
   }
   request r = make_request(step_ > 1 ? std::max(sent_ + plan_.wait, current_time() + time_for_a_try)
                                      : sent_ + plan_.wait);
@@ -348,7 +351,7 @@ bool actor::read(const outcome<grant>& answer) {
 request actor::committing() {
   release_sent_ = current_time();
   record(series::hold, release_sent_ - granted_);
-  return prompt_request(plan_.key, release_sent_);
+  return plan_.writes ? row_request().follow_up() : prompt_request(plan_.key, release_sent_);
 }
 
 // The latency ends where the successful work began, as that of any other lock does. The work is the
@@ -361,7 +364,9 @@ bool actor::committed(const outcome<nothing>& answer) {
     count_overrun(granted_);
     got_it(now - since_read);
     reached(now);
+    if (plan_.writes) commit_ended(answer);
     check::event e = event_of(check::event_kind::committed, now, version_);
+    e.guarded = plan_.writes;
     e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(since_read.count(), UINT32_MAX));
     stage_.log.note(logged_, e);
     waiting_ = false;

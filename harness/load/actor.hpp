@@ -40,6 +40,8 @@ struct stage {
   const time_point* replayed = nullptr;
   duration pool_allowance = pool_allowance_of(job.connections, job.longest_wait());
 
+  bool has_own_rows = false;  // the lock's release is the commit
+
   // Counts how a counted attempt or arrival ended, in the totals and for its operation.
   void count_ending(counter how, std::uint8_t operation) const {
     recorder.count(how);
@@ -60,6 +62,8 @@ class actor final : public client {
  public:
   // `number` counts over all clients of the run, `within` within the session's instance.
   actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t within);
+  // REQUIRED if the job writes.
+  void use_rows(row_session& rows) { rows_ = &rows; }
 
   // Begin an attempt that was due at `intended`, and end it; the workload's coroutine runs in
   // between. The n-th `arrival` of a load has the same key and hold in every run of a seed, whoever
@@ -109,6 +113,8 @@ class actor final : public client {
   request working() override;
   bool worked(const outcome<nothing>& answer) override;
   task<void> hold() override;
+  task<bool> update_rows() override;
+  task<void> finish_update() override;
   request nested() override;
   void broke(std::string_view what) override;
   request giving_back() override;
@@ -149,6 +155,19 @@ class actor final : public client {
   time_point first_lease_end() const;
   bool must_stop(time_point now) const;
   task<void> renew(held_key& of, time_point due);
+  bool renews() const { return stage_.job.renew && stage_.lock_has.has(feature::renewable); }
+  task<void> renew_until(signal& done);
+  task<bool> sell();
+  task<bool> claim_rows(request r);
+  task<bool> read_rows();
+  task<bool> write_rows();
+  task<void> commit_rows();
+  request row_request();
+  std::uint64_t fencing_token(std::size_t n) const;
+  template <class T>
+  bool row_call_ended(const outcome<T>& answer);
+  void commit_ended(const outcome<nothing>& answer);
+  void count_write();
   void got_it(time_point at, duration pipe = {});
   void count_overrun(time_point at);
   bool was_refused_early() const;
@@ -194,6 +213,10 @@ class actor final : public client {
   plan plan_;
   std::vector<std::uint32_t> keys_;  // of the attempt that was drawn last
   attempt_log::client logged_;
+  row_session* rows_ = nullptr;
+  std::vector<std::uint64_t> sold_;    // as read from the row of each key
+  std::optional<write_ending> write_;  // unset while the transaction is open
+  time_point row_call_sent_;
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;

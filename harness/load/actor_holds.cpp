@@ -56,7 +56,7 @@ void actor::end_wait(time_point at) {
 
 task<void> actor::hold() {
   const time_point until = current_time() + plan_.hold;
-  const bool renews = stage_.job.renew && stage_.lock_has.has(feature::renewable);
+  const bool renews = this->renews() && !plan_.writes;  // see update_rows()
   const bool looks = stage_.job.holder == config::holder_kind::careful;
   // The first key's lease has been running while the attempt waited for the others.
   time_point renew_at = (step_ > 0 ? sent_ : current_time()) + stage_.job.lease / 3;
@@ -103,6 +103,7 @@ bool actor::must_stop(time_point now) const {
 }
 
 time_point actor::first_lease_end() const {
+  if (held_.empty()) return time_point::max();
   return std::ranges::min(held_, {}, &held_key::lease_ends).lease_ends;
 }
 
@@ -183,7 +184,9 @@ void actor::gave_back(const outcome<nothing>& answer) {
     stage_.log.note(logged_, e);
   }
   held_.pop_back();
-  if (was_granted && held_.empty()) finish(now);
+  if (!was_granted || !held_.empty()) return;
+  if (stage_.has_own_rows) commit_ended(answer);
+  finish(now);
 }
 
 // Of a release that was not done. An attempt counts once, however many of its keys it has lost.

@@ -42,6 +42,7 @@ std::string_view key_that_needs_calls(const config::job& job) {
   // An adapter runs only the cycle of the mutex workload by itself.
   if (job.workload != "auto" && job.workload != "mutex") return "workload";
   if (!job.faults.empty()) return "faults";
+  if (job.writes()) return "resource.write";
   if (job.renew) return "renew";
   if (job.max_retries) return "max_retries";
   if (job.ramps_clients()) return "load.stages";

@@ -90,7 +90,9 @@ worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
       stage_{l,    c.job,           mix_,    c.what, c.lock_has, c.window, gauges_, recorder_,
              log_, c.notes_answers, c.guard, mine,   c.has_steps},
       go_(l),
-      close_(l) {}
+      close_(l) {
+  stage_.has_own_rows = c.job.writes() && c.resource == nullptr;
+}
 
 worker::~worker() = default;
 
@@ -248,6 +250,7 @@ std::size_t worker::lanes() const {
 task<void> worker::open_sessions() {
   const std::size_t all = setup_.job.instances;
   sessions_.resize((all + mine_.workers - 1 - mine_.worker) / mine_.workers);
+  if (setup_.resource != nullptr) row_sessions_.resize(sessions_.size());
   std::function<task<void>(std::size_t)> open = [this](std::size_t n) { return open_session(n); };
   co_await in_lanes(loop_, sessions_.size(), lanes(), std::move(open));
   make_slots();
@@ -284,8 +287,9 @@ task<void> worker::open_session(std::size_t n) {
     if (first + client < slots_.size()) slots_[first + client]->who.waits_for_pool(is_waiting);
   };
   const std::uint32_t turns = (clients + who.logins - 1) / who.logins;
-  const time_point by = loop_.now() + turns * setup_.login_within;
   try {
+    if (setup_.resource != nullptr) co_await open_rows(n, who, turns * setup_.login_within);
+    const time_point by = loop_.now() + turns * setup_.login_within;
     auto& behind = const_cast<driver&>(setup_.behind);
     sessions_[n] = co_await behind.open(loop_, std::move(who), by);
     gauges::add(gauges_.connected, clients - told);
@@ -293,6 +297,21 @@ task<void> worker::open_session(std::size_t n) {
   } catch (...) {
     fail(std::current_exception());
   }
+}
+
+// The resource gets a pool of the same size as the lock's, or else a connection for each client.
+task<void> worker::open_rows(std::size_t n, instance who, duration within) {
+  if (!who.connections.is_pool()) who.connections = {};
+  who.work = work_pool::none;
+  who.on_login = nullptr;
+  who.on_error = [this](std::string_view text) {
+    recorder_.driver_error(fmt::format("resource: {}", text));
+  };
+  who.on_pool_wait = [this](duration waited) {
+    if (setup_.window.contains(to_ns(loop_.now() - waited)))
+      recorder_.current().writes.pool_wait_ns += waited.count();
+  };
+  row_sessions_[n] = co_await setup_.resource->open(loop_, std::move(who), loop_.now() + within);
 }
 
 task<void> worker::start_external_client(std::size_t n) {
@@ -313,31 +332,36 @@ void worker::make_slots() {
     const std::uint32_t first = instance_number(n) * clients;
     for (std::uint32_t c = 0; c < clients; ++c) {
       slots_.push_back(std::make_unique<client_slot>(loop_, stage_, *sessions_[n], first + c, c));
+      if (!setup_.job.writes()) continue;
+      slots_.back()->who.use_rows(*(stage_.has_own_rows ? sessions_ : row_sessions_)[n]->rows());
     }
   }
   std::erase(sessions_, nullptr);
+  std::erase(row_sessions_, nullptr);
 }
 
 // Every session, even if others throw: an open one would outlive the run.
 task<void> worker::close_sessions() {
   std::function<task<void>(std::size_t)> close = [this](std::size_t n) {
-    return close_session(*sessions_[n]);
+    return close_session(*sessions_[n], setup_.job.clients);
   };
   co_await in_lanes(loop_, sessions_.size(), lanes(), std::move(close));
+  for (const auto& s : row_sessions_) co_await close_session(*s, 0);
 }
 
-task<void> worker::close_session(session& s) {
+task<void> worker::close_session(session& s, std::uint64_t clients) {
   try {
     co_await s.close();
   } catch (...) {
     fail(std::current_exception());
   }
-  gauges::add(gauges_.connected, -static_cast<std::int64_t>(setup_.job.clients));
+  gauges::add(gauges_.connected, -static_cast<std::int64_t>(clients));
 }
 
 traffic worker::traffic_so_far() const {
   traffic sum;
   for (const auto& s : sessions_) sum += s->sent();
+  for (const auto& s : row_sessions_) sum += s->sent();
   return sum;
 }
 

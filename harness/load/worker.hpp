@@ -43,6 +43,7 @@ struct worker_setup {
   bool has_steps = false;    // see workload_kind
   // The number of unread events that all worker threads may keep together.
   std::size_t backlog_events = check::default_backlog_events;
+  driver* resource = nullptr;  // has the rows of a job that writes, unless the lock does
 };
 
 // Where a worker puts the data that its controller reads at any moment, if that is another process.
@@ -96,6 +97,7 @@ class worker {
 
   task<void> open_sessions();
   task<void> open_session(std::size_t n);
+  task<void> open_rows(std::size_t n, instance who, duration within);
   task<void> start_external_client(std::size_t n);
   void make_slots();
   void reset();
@@ -104,7 +106,7 @@ class worker {
   bool runs_batches() const;
   task<void> run_batches();
   task<void> close_sessions();
-  task<void> close_session(session& s);
+  task<void> close_session(session& s, std::uint64_t clients);
   task<void> keep_busy(client_slot& s);
   task<void> call_clients();
   task<void> closed_loop(client_slot& s);
@@ -143,7 +145,8 @@ class worker {
   }
   std::size_t lanes() const;
 
-  std::vector<std::unique_ptr<session>> sessions_;  // null until open
+  std::vector<std::unique_ptr<session>> sessions_;      // null until open
+  std::vector<std::unique_ptr<session>> row_sessions_;  // of the resource, if there is one
   std::vector<std::unique_ptr<client_slot>> slots_;
   std::deque<client_slot*> idle_;  // open loops: clients without an attempt, longest idle first
   std::deque<due> backlog_;        // open loops: due, but no client was free

@@ -204,7 +204,7 @@ void history_checker::drop(std::size_t seat) {
     case event_kind::died: return died(e);
     case event_kind::committed:
       use_of(e).waiting = false;
-      updates_.committed(e);
+      if (!e.guarded) updates_.committed(e);  // otherwise, the rows show lost updates
       exposure_.ended(e);
       waits_.ended(e, weight_of(e));
       return check_grant(e);

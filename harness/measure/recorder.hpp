@@ -17,6 +17,7 @@
 #include "harness/measure/error_counts.hpp"
 #include "harness/measure/tally.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
+#include "harness/measure/write_totals.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
 
@@ -56,6 +57,7 @@ struct operation_totals {
   tally counts;  // only how attempts ended, and `dropped`
   stats::failed_times failed{};
   stats::quantile_ns longest_uncounted{};  // as in `interval`
+  write_tally writes{};
 };
 
 // The response or service times of the counted attempts that ended without a grant.
@@ -103,6 +105,7 @@ struct interval {
   stats::quantile_ns longest_uncounted;
   stats::histogram overruns{2};   // from the wait timeout to each grant that came after it
   std::uint64_t late_grants = 0;  // those of them whose timeout was 1 ms or more
+  write_totals writes;
 
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {
@@ -118,6 +121,7 @@ struct interval {
     for (std::size_t n = 0; n < other.operations.size(); ++n) {
       of_operation(n).response.merge(other.operations[n].response);
       operations[n].counts += other.operations[n].counts;
+      operations[n].writes.merge(other.operations[n].writes);
       operations[n].failed.merge(other.operations[n].failed);
       operations[n].longest_uncounted =
           longest_of(operations[n].longest_uncounted, other.operations[n].longest_uncounted);
@@ -126,6 +130,7 @@ struct interval {
     failed_service.merge(other.failed_service);
     longest_uncounted = longest_of(longest_uncounted, other.longest_uncounted);
     overruns.merge(other.overruns);
+    writes.merge(other.writes);
     late_grants += other.late_grants;
     deadlock_victims += other.deadlock_victims;
     work_pool_wait_ns += other.work_pool_wait_ns;
@@ -153,6 +158,7 @@ struct interval {
     for (operation_totals& each : operations) {
       each.response.reset();
       each.counts = tally{};
+      each.writes = {};
       each.failed.reset();
       each.longest_uncounted = {};
     }
@@ -160,6 +166,7 @@ struct interval {
     failed_service.reset();
     longest_uncounted = {};
     overruns.reset();
+    writes = {};
     late_grants = 0;
     deadlock_victims = work_pool_wait_ns = 0;
     counts = tally{};

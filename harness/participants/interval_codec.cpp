@@ -234,6 +234,17 @@ void pass_waits(Bytes& bytes, Interval& i) {
   for (auto& f : i.unchecked.finished) numbers(f.refused);
 }
 
+template <class Bytes, class Interval>
+void pass_writes(Bytes& bytes, Interval& i) {
+  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
+  auto& w = i.writes;
+  std::apply(numbers, w.endings.counts);
+  for (auto& o : i.operations) std::apply(numbers, o.writes.counts);
+  for (auto* times : {&w.operation, &w.failed.refused, &w.failed.others}) pass(bytes, *times);
+  numbers(w.retries, w.calls_ns, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
+          w.doubtful_rows);
+}
+
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
@@ -267,6 +278,7 @@ std::string encode(const interval& whole) {
   pass_unchecked(out, whole.unchecked);
   pass_steps_and_operations(out, whole);
   pass_waits(out, whole);
+  pass_writes(out, whole);
   return out.take();
 }
 
@@ -276,6 +288,7 @@ void decode(std::string_view bytes, interval& into) {
   if (!in.at_end()) pass_unchecked(in, into.unchecked);
   if (!in.at_end()) pass_steps_and_operations(in, into);
   if (!in.at_end()) pass_waits(in, into);
+  if (!in.at_end()) pass_writes(in, into);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }
