@@ -13,6 +13,7 @@
 namespace lockmark {
 
 // Only declared, so that this header needs no event loop and no library.
+class driver;
 class loop;
 class server_admin;
 struct driver_setup;
@@ -51,6 +52,11 @@ struct backend {
   std::string_view table_variants{};    // each LOCK:OPTION=VALUE gets its own row in the full table
   std::string_view libraries{};         // that its locks reimplement, separated by commas
   std::string_view fault_topologies{};  // for the fault scenarios that apply to every backend
+
+  // For jobs that write. A backend that can store their rows has both functions.
+  std::unique_ptr<driver> (*make_resource)(const driver_setup&) = nullptr;
+  std::vector<lock_kind> (*lockless_strategies)() = nullptr;
+  std::string_view stock_locks{};  // instead of table_locks; each is LOCK or LOCK:WRITE_MODE
 
   // For external clients.
   std::string_view stand_in_locks{};     // check the connection limit, and create no table

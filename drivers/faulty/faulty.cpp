@@ -169,10 +169,12 @@ lock_kind version_of(const lock_kind& inside, std::string_view name) {
   worse.name = name;
   worse.summary = "wraps another lock and adds deliberate defects, for testing lockmark's checks";
   worse.promises = safety::none;
+  worse.rows = row_place::second_target;
   const std::vector<lock_option> more = options_for(inside);
   worse.options.insert(worse.options.end(), more.begin(), more.end());
   worse.make = [make = inside.make, most = inside.holders, more](const driver_setup& s) {
     driver_setup own = s;
+    own.stock.reset();
     for (const lock_option& o : more) own.options.erase(std::string(o.name));
     const std::uint32_t holders = most == nullptr ? 1 : most(own.options);
     return wrap(make(own), s.run_names.keys.size(), read_faults(s), holders);

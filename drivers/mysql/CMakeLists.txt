@@ -20,7 +20,8 @@ lockmark_library(lm_mysql OPTIMIZE O2
     connection/connector.cpp connection/killer.cpp locks/table_session.cpp locks/bound_session.cpp
     locks/table_driver.cpp locks/preflight.cpp connection/settings.cpp inspection/inspector.cpp
     inspection/survey.cpp inspection/privileges.cpp inspection/table_lifecycle.cpp
-    inspection/quotas.cpp admin.cpp locks/shedlock_sql.cpp locks/for_update.cpp locks/get_lock.cpp
+    inspection/quotas.cpp admin.cpp locks/shedlock_sql.cpp locks/for_update.cpp
+    locks/stock.cpp locks/get_lock.cpp
     locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp connection/write_path.cpp
     inspection/group.cpp inspection/latency_causes.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)

@@ -17,7 +17,9 @@ server_kind mysql_servers();
 
 namespace lockmark::mysql {
 
-std::vector<lock_kind> kinds();  // table_driver.cpp
+std::vector<lock_kind> kinds();                                    // table_driver.cpp
+std::unique_ptr<driver> make_resource(const driver_setup& setup);  // stock.cpp
+std::vector<lock_kind> lockless_strategies();
 std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup);
 
 inline constexpr std::array schemes{
@@ -60,6 +62,9 @@ inline constexpr backend backend_description{
         "mysql/optimistic_version:first=insert mysql/optimistic_update_time:precision=0",
     .libraries = "ShedLock",
     .fault_topologies = "mysql",
+    .make_resource = make_resource,
+    .lockless_strategies = lockless_strategies,
+    .stock_locks = "mysql/for_update mysql/optimistic_version mysql/atomic_update mysql/no_lock",
     .stand_in_locks = "mysql/get_lock",
     .client_topologies = "mysql mysql-replicated mysql-galera"};
 

@@ -5,7 +5,8 @@ lockmark_library(lm_postgres OPTIMIZE O2
     connection/wire_bytes.cpp connection/connection.cpp connection/login.cpp connection/errors.cpp
     connection/tables.cpp connection/route.cpp connection/connector.cpp locks/lock_session.cpp
     locks/bound_session.cpp locks/lock_driver.cpp inspection/preflight.cpp locks/advisory.cpp
-    locks/for_update.cpp locks/lease_row.cpp locks/unique_key.cpp connection/login_parameters.cpp
+    locks/for_update.cpp
+    locks/stock.cpp locks/lease_row.cpp locks/unique_key.cpp connection/login_parameters.cpp
     connection/settings.cpp connection/control_connection.cpp inspection/server_facts.cpp
     inspection/proxy_checks.cpp inspection/cleanup.cpp admin.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::libpq)

@@ -17,7 +17,9 @@ server_kind postgres_servers();
 
 namespace lockmark::postgres {
 
-std::vector<lock_kind> kinds();  // lock_driver.cpp
+std::vector<lock_kind> kinds();                                    // lock_driver.cpp
+std::unique_ptr<driver> make_resource(const driver_setup& setup);  // stock.cpp
+std::vector<lock_kind> lockless_strategies();
 std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup);
 
 // The driver passes these to libpq unchanged, except for its own `environment`.
@@ -62,6 +64,10 @@ inline constexpr backend backend_description{
         "postgres/advisory:wait=nowait postgres/for_update:wait=nowait "
         "postgres/for_update:wait=skip_locked",
     .fault_topologies = "postgres",
+    .make_resource = make_resource,
+    .lockless_strategies = lockless_strategies,
+    .stock_locks =
+        "postgres/for_update postgres/optimistic_version postgres/atomic_update postgres/no_lock",
     .stand_in_locks = "postgres/advisory",
     .client_topologies = "postgres postgres-replicated postgres-pgbouncer"};
 

@@ -15,9 +15,10 @@ constexpr std::size_t longest_table_name = 64;    // of MySQL and MariaDB
 constexpr std::size_t rows_per_statement = 1000;  // far below the smallest max_allowed_packet
 
 // Of all locks with a table. The ShedLock adapter uses the same name as mysql/shedlock.
-constexpr std::string_view table_suffixes[] = {"for_update",           "unique_key",
-                                               "unique_key_reentrant", "shedlock",
-                                               "optimistic_version",   "optimistic_update_time"};
+constexpr std::string_view table_suffixes[] = {
+    "for_update", "unique_key",         "unique_key_reentrant",
+    "shedlock",   "optimistic_version", "optimistic_update_time",
+    "stock"};
 
 bool is_plain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||

@@ -21,7 +21,7 @@ std::vector<privilege> privileges_for(const table& rows) {
       {"SELECT", fmt::format("SELECT 1 FROM {} WHERE 1=0", name)},
       {"INSERT", fmt::format("INSERT INTO {} (name) SELECT '' FROM DUAL WHERE 1=0", name)}};
   // MySQL requires a write privilege for a locking read. MariaDB does not.
-  if (uses.locks) {
+  if (uses.locks && !uses.updates) {
     all.push_back({"UPDATE", fmt::format("SELECT 1 FROM {} WHERE 1=0 FOR UPDATE", name)});
   }
   if (uses.updates) all.push_back({"UPDATE", fmt::format("UPDATE {} SET name='' WHERE 1=0", name)});

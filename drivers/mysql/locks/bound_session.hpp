@@ -31,6 +31,12 @@ class bound_session : public table_session {
   // that the key was lost.
   virtual task<outcome<nothing>> give(connection& c, request r, bool is_last) = 0;
 
+  // The connection that holds the request's key; null if it was lost.
+  connection* holder_of(request r) {
+    const hold* const held = find(r);
+    return held == nullptr ? nullptr : held->link;
+  }
+
   killer killer_;
 
  private:

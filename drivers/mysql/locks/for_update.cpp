@@ -8,6 +8,8 @@
 // so neither waits for the disk. InnoDB queues the waiters and wakes one of them. A server that has
 // become a replica meanwhile also grants row locks: hence @@read_only.
 //
+// In a job that writes, the SELECT also reads the stock, and an UPDATE precedes the COMMIT.
+//
 // InnoDB's own timeout is in whole seconds, so a time limit on the statement ends the wait instead
 // (killer.hpp). The transaction is then rolled back.
 //
@@ -23,6 +25,7 @@
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/options.hpp"
+#include "drivers/sql/stock.hpp"
 #include "harness/base/words.hpp"
 
 namespace lockmark::mysql {
@@ -34,20 +37,30 @@ struct variant {
   patience wait = patience::yes;
   bool indexed = true;
   bool creates_rows = false;
+  bool has_stock = false;
 };
 
-variant read_variant(const option_values& options) {
+variant read_variant(const driver_setup& setup) {
+  const option_values& options = setup.options;
   const std::string& wait = options.at("wait");
   return {.wait = wait == "nowait"        ? patience::nowait
                   : wait == "skip_locked" ? patience::skip_locked
                                           : patience::yes,
           .indexed = options.at("indexed") == "true",
-          .creates_rows = sql::creates_rows(options)};
+          .creates_rows = sql::creates_rows(options),
+          .has_stock = setup.stock.has_value()};
 }
 
-class for_update_session final : public bound_session {
+class for_update_session final : public bound_session, public row_session {
  public:
-  for_update_session(const opening& o, variant how) : bound_session(o), how_(how) {}
+  for_update_session(const opening& o, variant how)
+      : bound_session(o), how_(how), sold_(o.who.clients) {}
+
+  row_session* rows() override { return this; }
+  task<outcome<std::uint64_t>> read(const request& r) override {
+    co_return sold_[r.client].at(r.key);
+  }
+  task<outcome<nothing>> write(const request& r, std::uint64_t sold, std::uint64_t token) override;
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
@@ -57,11 +70,12 @@ class for_update_session final : public bound_session {
   task<outcome<grant>> roll_back(connection& c, request r, answer locked);
 
   const variant how_;
+  std::vector<std::map<std::uint32_t, std::uint64_t>> sold_;  // by client and key
 };
 
 task<answer> for_update_session::lock_row(connection& c, request r) {
   const std::string row = fmt::format(
-      "@@global.read_only FROM {}{} FOR UPDATE", rows_.name(),
+      "@@global.read_only{} FROM {}{} FOR UPDATE", how_.has_stock ? ", sold" : "", rows_.name(),
       how_.indexed ? rows_.where(r.key) : fmt::format(" WHERE plain={}", rows_.key(r.key)));
   switch (how_.wait) {
     case patience::nowait: return c.query("SELECT " + row + " NOWAIT", reply_by(r));
@@ -92,7 +106,12 @@ task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned
   const bool skipped = how_.wait == patience::skip_locked && a.empty();
   if (!a.done() || skipped) co_return co_await roll_back(c, r, std::move(a));
   expect_row(a);
-  if (!is_read_only(a.at(0, 1).text(0))) co_return grant{};
+  const row locked = a.at(0, how_.has_stock ? 2 : 1);
+  if (how_.has_stock) {
+    if (!r.joins) sold_[r.client].clear();
+    sold_[r.client][r.key] = locked.number(1);
+  }
+  if (!is_read_only(locked.text(0))) co_return grant{};
   c.drop();
   co_return unavailable(read_only_cause);
 }
@@ -123,6 +142,18 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, ans
         sentence(c.where(), fmt::format("lock a row of {}", rows_.bare_name()), locked));
   }
   co_return unavailable(cause_of(locked));
+}
+
+task<outcome<nothing>> for_update_session::write(const request& r, std::uint64_t sold,
+                                                 std::uint64_t) {
+  connection* const c = holder_of(r);
+  if (c == nullptr) co_return refusal::unavailable;
+  const answer a = co_await c->query(
+      sql::text_of(sql::stock_statement::write, rows_.name(), rows_.key(r.key), sold, 0),
+      reply_by(r));
+  if (a.done()) co_return nothing{};
+  c->drop();  // the release must not commit the attempt's other rows
+  co_return failed_write(*c, a);
 }
 
 task<outcome<nothing>> for_update_session::give(connection& c, request r, bool is_last) {
@@ -165,17 +196,19 @@ lock_kind for_update() {
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(
             setup,
-            layout{.suffix = "for_update",
-                   .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED",
-                   .rows_first = sql::has_existing_rows(setup.options),
-                   .uses = {.locks = true},
-                   .isolation = sql::isolation_clause(setup.options)},
+            with_stock(setup,
+                       {.suffix = "for_update",
+                        .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED",
+                        .rows_first = sql::has_existing_rows(setup.options),
+                        .uses = {.locks = true},
+                        .isolation = sql::isolation_clause(setup.options)}),
             concerns{.row_locks = true, .one_server = true, .control_connections = true},
-            [how = read_variant(setup.options)](const opening& o) {
+            [how = read_variant(setup)](const opening& o) {
               return std::make_unique<for_update_session>(o, how);
             });
       },
       .needs_rows = sql::has_existing_rows,
+      .rows = row_place::own_table,
   };
 }
 

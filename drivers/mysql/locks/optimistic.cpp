@@ -37,7 +37,7 @@ namespace {
 // The column that moves with every commit, and the statements that use it.
 struct mark {
   std::string_view column;
-  std::string_view more;        // selected after `column` and `value`
+  std::string more;             // selected after `column` and `value`
   std::size_t cells;            // selected in all
   std::size_t token;            // the cell that is the grant's token
   std::string_view set_before;  // of `value` in the UPDATE
@@ -45,6 +45,7 @@ struct mark {
   std::string (*as_read)(const row& said);  // as a literal for the UPDATE
   std::string_view reading;                 // for errors
   std::string_view committing;
+  bool has_stock = false;  // the last cell is `sold`
 };
 
 std::string version_in(const row& said) {
@@ -86,7 +87,7 @@ mark time_mark(std::string_view precision) {
           .committing = "update the row's timestamp"};
 }
 
-class optimistic_session final : public table_session {
+class optimistic_session final : public table_session, public row_session {
  public:
   // `inserts`: there may be no row yet.
   optimistic_session(const opening& o, mark by, bool inserts)
@@ -95,10 +96,23 @@ class optimistic_session final : public table_session {
   task<outcome<grant>> acquire(request r) override;
   task<outcome<nothing>> release(request r) override;
 
+  row_session* rows() override { return this; }
+  task<outcome<std::uint64_t>> read(const request& r) override {
+    // A row that is sold out gets no release.
+    std::erase_if(readings_[r.client], [&r](const auto& old) { return old.first != r.key; });
+    co_return readings_[r.client].at(r.key).sold;
+  }
+  task<outcome<nothing>> write(const request& r, std::uint64_t sold, std::uint64_t) override {
+    readings_[r.client].at(r.key).sale = fmt::format(", sold={}, commits=commits+1", sold);
+    co_return nothing{};
+  }
+
  private:
   struct reading {
     std::string marked;
     std::uint64_t value = 0;
+    std::uint64_t sold = 0;
+    std::string sale{};  // further assignments of the UPDATE
   };
 
   task<outcome<nothing>> insert(request r);
@@ -132,7 +146,9 @@ task<outcome<grant>> optimistic_session::acquire(request r) {
   if (!read.done()) co_return read.without_value<grant>();
   expect_row(read.value());
   const row said = read.value().at(0, by_.cells);
-  readings_[r.client][r.key] = reading{.marked = by_.as_read(said), .value = said.number(1)};
+  readings_[r.client][r.key] = reading{.marked = by_.as_read(said),
+                                       .value = said.number(1),
+                                       .sold = by_.has_stock ? said.number(by_.cells - 1) : 0};
   co_return grant{.token = said.number(by_.token)};
 }
 
@@ -140,9 +156,9 @@ task<outcome<nothing>> optimistic_session::release(request r) {
   const auto read = readings_[r.client].extract(r.key);
   if (read.empty()) co_return refusal::not_owner;
   const reading& last = read.mapped();
-  std::string sql =
-      fmt::format("UPDATE {} SET {}value={}{}{} AND {}={}", rows_.name(), by_.set_before,
-                  last.value + 1, by_.set_after, rows_.where(r.key), by_.column, last.marked);
+  std::string sql = fmt::format("UPDATE {} SET {}value={}{}{}{} AND {}={}", rows_.name(),
+                                by_.set_before, last.value + 1, last.sale, by_.set_after,
+                                rows_.where(r.key), by_.column, last.marked);
   co_return co_await change(r, std::move(sql), by_.committing, refusal::conflict,
                             refusal::conflict);
 }
@@ -151,10 +167,16 @@ std::unique_ptr<driver> make_optimistic(const driver_setup& setup, layout how, m
   how.columns += ", value BIGINT UNSIGNED NOT NULL DEFAULT 0";
   how.uses.updates = true;
   const bool inserts = !how.rows_first;
-  return std::make_unique<table_driver>(
-      setup, std::move(how), concerns{}, [by = std::move(by), inserts](const opening& o) {
-        return std::make_unique<optimistic_session>(o, by, inserts);
-      });
+  if (setup.stock) {
+    by.has_stock = true;
+    by.more += ", sold";
+    ++by.cells;
+  }
+  return std::make_unique<table_driver>(setup, with_stock(setup, std::move(how)), concerns{},
+                                        [by = std::move(by), inserts](const opening& o) {
+                                          return std::make_unique<optimistic_session>(o, by,
+                                                                                      inserts);
+                                        });
 }
 
 }  // namespace
@@ -186,6 +208,7 @@ lock_kind optimistic_version() {
                                version_mark());
       },
       .needs_rows = [](const option_values& options) { return options.at("first") == "read"; },
+      .rows = row_place::own_table,
   };
 }
 
@@ -218,6 +241,7 @@ lock_kind optimistic_update_time() {
             time_mark(precision));
       },
       .needs_rows = [](const option_values&) { return true; },
+      .rows = row_place::own_table,
   };
 }
 

@@ -12,6 +12,7 @@
 #include "drivers/mysql/inspection/latency_causes.hpp"
 #include "drivers/mysql/inspection/privileges.hpp"
 #include "drivers/mysql/mysql.hpp"
+#include "drivers/sql/stock.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
@@ -83,7 +84,8 @@ table_driver::table_driver(const driver_setup& setup, layout how, concerns about
                                    table_.exists() ? table_.name() : "")),
       lifecycle_(*way_, table_),
       concerns_(about),
-      make_(std::move(make)) {
+      make_(std::move(make)),
+      stock_(setup.stock.value_or(0)) {
   prepare_library();
 }
 
@@ -210,6 +212,18 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
   std::vector<std::uint64_t> all;
   for (std::uint32_t k = 0; k < keys; ++k) all.push_back(counted[table_.key(k)]);
   co_return all;
+}
+
+task<stock_totals> table_driver::count_stock(loop& l, time_point deadline) {
+  traffic unused;
+  connection c{l, unused};
+  co_await reach_when_writable(l, c, *way_, deadline);
+  co_await wait_for_group_writes(c, deadline);
+  const answer a =
+      co_await read_commit_counts(c, sql::stock_totals_query(table_.name(), stock_), deadline);
+  c.quit();
+  const row sums = a.at(0, 3);
+  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2)};
 }
 
 std::vector<lock_kind> kinds() {

@@ -44,6 +44,7 @@ class table_driver : public driver {
   task<server_counters> counters(loop& l, time_point deadline) override;
   task<server_counters> sample_waits(loop& l, sample_pause pause) override;
   task<std::vector<std::uint64_t>> commits(loop& l, time_point deadline) override;
+  task<stock_totals> count_stock(loop& l, time_point deadline) override;
 
  protected:
   const table& rows() const { return table_; }
@@ -57,7 +58,11 @@ class table_driver : public driver {
   std::uint64_t sampling_queries_ = 0;  // the server counts them, but they are not the load
   concerns concerns_;
   maker make_;
+  std::uint64_t stock_;
 };
+
+// Adds the columns of the stock if the job writes (stock.cpp).
+layout with_stock(const driver_setup& setup, layout how);
 
 struct preflight_result {
   std::vector<finding> findings;

@@ -79,4 +79,15 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
   co_return nothing{};
 }
 
+outcome<nothing> table_session::failed_write(connection& c, const answer& failed) const {
+  if (failed.unknown) return in_doubt(failed);
+  if (failed.error == error_number::statement_timeout || failed.error == error_number::interrupted)
+    return refusal::deadline;
+  if (is_conflict(failed)) return refusal::conflict;
+  if (is_permanent(failed.error)) throw no_server(sentence(c.where(), "update the stock", failed));
+  if (is_for_another_server(failed.error)) c.drop();
+  if (failed.error == error_number::error_during_commit) return in_doubt(failed);
+  return unavailable(cause_of(failed));
+}
+
 }  // namespace lockmark::mysql

@@ -53,6 +53,8 @@ class table_session : public session {
   // These report the cause of an outcome and return the outcome.
   refusal unavailable(std::string_view cause) const;
   doubt in_doubt(const answer& failed) const;
+  // For a statement on the stock. Throws no_server as ask() does.
+  outcome<nothing> failed_write(connection& c, const answer& failed) const;
 
   // The time limit of a statement that is sent now.
   time_point reply_by(const request& r) const { return call_limits{r}.reply_by(loop_.now()); }

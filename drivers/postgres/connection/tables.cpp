@@ -83,8 +83,8 @@ std::string relation_name(std::string_view prefix, std::string_view run, std::st
 
 // The ShedLock adapter uses the name of lease_row's table.
 std::optional<relation_parts> parse_relation_name(std::string_view name, std::string_view prefix) {
-  constexpr std::array<std::string_view, 4> suffixes{"for_update", "unique_key", "lease_row",
-                                                     heartbeat_suffix};
+  constexpr std::array<std::string_view, 5> suffixes{"stock", "for_update", "unique_key",
+                                                     "lease_row", heartbeat_suffix};
   const std::string start = fmt::format("{}lockmark_", prefix);
   if (!name.starts_with(start)) return std::nullopt;
   name.remove_prefix(start.size());

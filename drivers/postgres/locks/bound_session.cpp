@@ -9,24 +9,12 @@
 #include "drivers/postgres/connection/errors.hpp"
 
 namespace lockmark::postgres {
-namespace {
-
-using std::chrono::milliseconds;
-
-// A wait may end this much after its deadline, so that the next one need not say when it ends.
-constexpr milliseconds late_end{10};
-
-std::int64_t left_ms(duration left) {
-  constexpr std::int64_t longest = std::numeric_limits<std::int32_t>::max();
-  return std::clamp<std::int64_t>(std::chrono::ceil<milliseconds>(left).count(), 1, longest);
-}
-
-}  // namespace
 
 std::vector<const statement*> bound_lock::prepared() const {
-  if (!insert.sql.empty()) return {&begin, &lock, &insert, &commit, &rollback};
-  if (in_transaction) return {&begin, &lock, &commit, &rollback};
-  return {&lock, &unlock};
+  if (!in_transaction) return {&lock, &unlock};
+  std::vector<const statement*> all{&begin, &lock, &insert, &update, &commit, &rollback};
+  std::erase_if(all, [](const statement* s) { return s->sql.empty(); });
+  return all;
 }
 
 task<outcome<grant>> bound_session::acquire(request r) {
@@ -56,7 +44,7 @@ task<outcome<grant>> bound_session::acquire(request r) {
     co_return co_await clear_up(*c, r, end, lock_.in_transaction || (!a.done() && held == nullptr));
   }
   if (held == nullptr) {
-    m.holds.push_back({r.key, c, 1});
+    m.holds.push_back({r.key, c, 1, lock_.update.sql.empty() ? 0 : a.at(0, 1).number(0)});
     m.lost = false;
   } else {
     ++held->depth;
@@ -89,20 +77,35 @@ task<outcome<grant>> bound_session::clear_up(connection& c, request r, outcome<g
   co_return end;
 }
 
-// A wait in the server is ended by the server itself at the request's deadline, rounded up to a
-// millisecond: the timeout is set beforehand, in the same round trip, unless it is right already.
 void bound_session::send(connection& c, request r, const statement& what, bool begins) const {
   const std::string value = lock_.value_of(r.key);
-  const step lock = execution(what, value);
-  const step begin = execution(lock_.begin);
-  const std::int64_t needed = left_ms(r.deadline - loop_.now());
-  const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
-  if (!lock_.waits || is_set) return begins ? c.send({begin, lock}) : c.send(lock);
-  // Of a session that is another's, too, only this transaction is touched.
-  const statement set_limit{"", set_statement(c, lock_.wait_setting, std::to_string(needed))};
-  const step limit = execution(set_limit);
-  c.wait_limit_ms = c.is_pooled() ? 0 : needed;
-  begins ? c.send({begin, limit, lock}) : c.send({limit, lock});
+  send_limited(c, r, execution(what, value), begins ? &lock_.begin : nullptr,
+               lock_.waits ? lock_.wait_setting : "");
+}
+
+task<outcome<std::uint64_t>> bound_session::read(const request& r) {
+  const hold* const held = find(r);
+  if (held == nullptr) co_return refusal::unavailable;
+  co_return held->sold;
+}
+
+// After an error, the release's COMMIT rolls the transaction back.
+task<outcome<nothing>> bound_session::write(const request& r, std::uint64_t sold, std::uint64_t) {
+  static const statement no_limit{"", "SET LOCAL statement_timeout = 0"};
+  const hold* const held = find(r);
+  if (held == nullptr) co_return refusal::unavailable;
+  connection& c = *held->link;
+  const std::string name = lock_.value_of(r.key);
+  const std::string value = std::to_string(sold);
+  const step update = execution(lock_.update, name, value);
+  // A short wait timeout must not cancel the UPDATE or the COMMIT.
+  const bool is_limited =
+      lock_.waits && std::chrono::milliseconds{c.wait_limit_ms} < r.command_timeout / 2;
+  is_limited ? c.send({execution(no_limit), update}) : c.send(update);
+  co_await c.ended(reply_by(r));
+  const answer a = c.answered();
+  if (!a.done()) co_return failed_write(c, a);
+  co_return nothing{};
 }
 
 void bound_session::send_unlock(connection& c, request r, const statement& end_transaction) const {
@@ -153,7 +156,8 @@ task<outcome<nothing>> bound_session::release(request r) {
   send_unlock(c, r, lock_.commit);
   co_await c.ended(reply_by(r));
   answer a = c.answered();
-  if (lock_.in_transaction && !a.unknown && a.sqlstate == state::query_canceled) {
+  if (lock_.in_transaction && lock_.update.sql.empty() && !a.unknown &&
+      a.sqlstate == state::query_canceled) {
     // A very short statement_timeout can cancel COMMIT too. A rollback frees the lock just as well.
     c.wait_limit_ms = 0;
     a = co_await c.query("ROLLBACK", reply_by(r));

@@ -15,6 +15,7 @@ struct bound_lock {
   statement lock;    // its value is the key's
   statement unlock;  // its value, too; answers whether there was a lock. Not of transactions
   statement insert;  // of a row that `lock` did not find; returns it if it is new. May be empty
+  statement update;  // of the stock, which `lock` then selects. May be empty
   std::function<std::string(std::uint32_t key)> value_of;
   // A hold is an open transaction, begun with the lock's statement and ended by COMMIT. How often
   // its owner has acquired it is counted here; otherwise the server counts.
@@ -32,7 +33,7 @@ struct bound_lock {
   std::vector<const statement*> prepared() const;
 };
 
-class bound_session final : public lock_session {
+class bound_session final : public lock_session, public row_session {
  public:
   bound_session(const opening& o, const bound_lock& how)
       : lock_session(o), lock_(how), members_(o.who.clients) {}
@@ -42,11 +43,16 @@ class bound_session final : public lock_session {
   // False while a client whose connection broke in a hold has not acquired again.
   bool alive() const override;
 
+  row_session* rows() override { return this; }
+  task<outcome<std::uint64_t>> read(const request& r) override;
+  task<outcome<nothing>> write(const request& r, std::uint64_t sold, std::uint64_t token) override;
+
  private:
   struct hold {
     std::uint32_t key = 0;
     connection* link = nullptr;
     unsigned depth = 0;  // how often its owner has acquired it
+    std::uint64_t sold = 0;
   };
   struct member {
     std::vector<hold> holds;

@@ -4,6 +4,8 @@
 //           in one round trip, under statement_timeout; or with NOWAIT or SKIP LOCKED
 // release   COMMIT
 //
+// In a job that writes, the SELECT reads the stock, and an UPDATE precedes the COMMIT.
+//
 // With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction.
 //
 // A locked row is written (its xmax), so a COMMIT waits for the disk, unless synchronous_commit is
@@ -19,6 +21,7 @@
 #include "drivers/postgres/locks/lock_driver.hpp"
 #include "drivers/postgres/locks/options.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "drivers/sql/stock.hpp"
 #include "harness/base/words.hpp"
 
 namespace lockmark::postgres {
@@ -44,15 +47,20 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
   how->wait_setting = "statement_timeout";
   how->value_of = [keys = setup.run_names.keys](std::uint32_t key) { return keys.name(key); };
   const bool skips = wait == "skip_locked";
-  how->lock = {"lock", fmt::format("SELECT 1 FROM {} WHERE name = $1 FOR UPDATE{}", rows.name(),
-                                   how->waits ? ""
-                                   : skips    ? " SKIP LOCKED"
-                                              : " NOWAIT")};
+  const char* const column = setup.stock ? "sold" : "1";
+  if (setup.stock)
+    how->update = {"update",
+                   sql::text_of(sql::stock_statement::write, rows.name(), "$1", "$2", "")};
+  how->lock = {"lock",
+               fmt::format("SELECT {} FROM {} WHERE name = $1 FOR UPDATE{}", column, rows.name(),
+                           how->waits ? ""
+                           : skips    ? " SKIP LOCKED"
+                                      : " NOWAIT")};
   if (sql::creates_rows(setup.options)) {
     how->insert = {
         "insert",
-        fmt::format("INSERT INTO {} (name) VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1",
-                    rows.name())};
+        fmt::format("INSERT INTO {} (name) VALUES ($1) ON CONFLICT DO NOTHING RETURNING {}",
+                    rows.name(), column)};
   }
   if (const std::string level = sql::isolation_clause(setup.options); !level.empty()) {
     how->begin.sql += " " + level;
@@ -96,7 +104,7 @@ lock_kind for_update() {
                   sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "for_update",
-                         .columns = "",
+                         .columns = setup.stock ? sql::stock_columns : "",
                          .rows_first = sql::has_existing_rows(setup.options)};
         const auto locks = row_lock(setup, table{setup.run_names, how});
         return std::make_unique<lock_driver>(
@@ -105,6 +113,7 @@ lock_kind for_update() {
             [locks](const opening& o) { return std::make_unique<bound_session>(o, *locks); });
       },
       .needs_rows = sql::has_existing_rows,
+      .rows = row_place::own_table,
   };
 }
 

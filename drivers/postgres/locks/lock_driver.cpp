@@ -9,6 +9,7 @@
 #include "drivers/postgres/inspection/cleanup.hpp"
 #include "drivers/postgres/inspection/server_facts.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "drivers/sql/stock.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::postgres {
@@ -27,7 +28,8 @@ lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, 
       table_(setup.run_names, std::move(how)),
       concerns_(std::move(about)),
       hello_(std::move(hello)),
-      make_(std::move(make)) {
+      make_(std::move(make)),
+      stock_(setup.stock.value_or(0)) {
   hello_.application_name = fmt::format("{}{}", application_name_prefix, run_);
   control_hello_ = {.settings = hello_.settings, .application_name = hello_.application_name};
 }
@@ -129,10 +131,8 @@ std::vector<std::string> lock_driver::permissions() const {
   return grants;
 }
 
-task<void> lock_driver::wipe(loop& l, time_point deadline) {
-  if (created_ == creation::nothing) co_return;
-  control_connection c{l, *way_, &control_hello_};
-  // A failover may be in progress, or the server may still count the run's closed connections.
+// A failover may be in progress, or the server may still count the run's closed connections.
+task<void> lock_driver::connect_patiently(loop& l, control_connection& c, time_point deadline) {
   const time_point give_up = deadline - (deadline - l.now()) / 2;
   for (backoff pause;;) {
     const reached there = co_await c.try_connect(deadline);
@@ -141,6 +141,21 @@ task<void> lock_driver::wipe(loop& l, time_point deadline) {
     if (!(there.read_only || there.full) || retry_at >= give_up) throw no_server(there.why);
     co_await l.sleep_until(retry_at);
   }
+}
+
+task<stock_totals> lock_driver::count_stock(loop& l, time_point deadline) {
+  control_connection c{l, *way_, &control_hello_};
+  co_await connect_patiently(l, c, deadline);
+  const answer a = co_await c.try_query(sql::stock_totals_query(table_.name(), stock_), deadline);
+  if (!a.done()) throw no_server(sentence(c.link().where(), "count the stock", a));
+  const row sums = a.at(0, 3);
+  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2)};
+}
+
+task<void> lock_driver::wipe(loop& l, time_point deadline) {
+  if (created_ == creation::nothing) co_return;
+  control_connection c{l, *way_, &control_hello_};
+  co_await connect_patiently(l, c, deadline);
   if (table_.exists()) {
     co_await remove_table(l, c, deadline);
   } else if (!c.link().is_pooled()) {

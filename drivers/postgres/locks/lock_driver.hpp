@@ -39,12 +39,14 @@ class lock_driver : public driver {
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop& l, time_point deadline) override;
   task<server_counters> sample_waits(loop& l, sample_pause pause) override;
+  task<stock_totals> count_stock(loop& l, time_point deadline) override;
 
  private:
   // What this object's prepare() has created. `unknown`: it has not run since the last wipe().
   enum class creation : std::uint8_t { unknown, nothing, in_doubt, done };
 
   task<void> create(control_connection& c, time_point deadline);
+  static task<void> connect_patiently(loop& l, control_connection& c, time_point deadline);
   task<void> unlock_all_leaked(loop& l, control_connection& c, time_point deadline);
   task<void> remove_table(loop& l, control_connection& c, time_point deadline);
 
@@ -56,6 +58,7 @@ class lock_driver : public driver {
   greeting hello_;
   greeting control_hello_;  // without the lock's statements
   maker make_;
+  std::uint64_t stock_;
   // Used only by prepare() and wipe(), which never overlap.
   creation created_ = creation::unknown;
   std::string created_on_;  // the server's identity

@@ -72,4 +72,31 @@ task<outcome<nothing>> lock_session::change(request r, step s, std::string_view 
   co_return nothing{};
 }
 
+// The timeout is set in the same round trip, unless it is right already.
+void lock_session::send_limited(connection& c, const request& r, const step& main,
+                                const statement* begin, std::string_view timeout) const {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(r.deadline - loop_.now());
+  const auto needed = std::clamp<std::int64_t>(left.count(), 1, INT32_MAX);
+  const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
+  if (timeout.empty() || is_set)
+    return begin != nullptr ? c.send({execution(*begin), main}) : c.send(main);
+  const statement set_limit{"", set_statement(c, timeout, std::to_string(needed))};
+  const step limit = execution(set_limit);
+  c.wait_limit_ms = c.is_pooled() ? 0 : needed;  // behind a pooler, it ends with the transaction
+  begin != nullptr ? c.send({execution(*begin), limit, main}) : c.send({limit, main});
+}
+
+outcome<nothing> lock_session::failed_write(connection& c, const answer& failed) const {
+  c.wait_limit_ms = 0;  // rolled back with the statement
+  if (!failed.unknown && failed.sqlstate == state::query_canceled) return refusal::deadline;
+  if (!failed.unknown && is_conflict(failed.sqlstate)) return refusal::conflict;
+  const std::string why = sentence(c.where(), "update the stock", failed);
+  pool_.report(why);
+  if (failed.unknown) return *failed.unknown;
+  if (is_permanent(failed.sqlstate)) throw no_server(why);
+  if (is_for_another_server(failed.sqlstate) || is_of_a_spoilt_session(failed.sqlstate)) c.drop();
+  if (is_doubtful(failed.sqlstate)) return doubt::connection_lost;
+  return refusal::unavailable;
+}
+
 }  // namespace lockmark::postgres

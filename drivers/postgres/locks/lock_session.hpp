@@ -45,6 +45,17 @@ class lock_session : public session {
   // others were in its way.
   task<outcome<nothing>> change(request r, step s, std::string_view doing, refusal none);
 
+  // A wait may end this much after its deadline, so that the next one can keep the same timeout.
+  static constexpr std::chrono::milliseconds late_end{10};
+
+  // Sends a step, after `begin` unless that is null. Unless `timeout` is empty, that setting makes
+  // the server end the step at the request's deadline.
+  void send_limited(connection& c, const request& r, const step& main, const statement* begin,
+                    std::string_view timeout) const;
+
+  // The outcome of a statement on the stock. Throws no_server as ask() does.
+  outcome<nothing> failed_write(connection& c, const answer& failed) const;
+
   // The time limit of a statement that is sent now.
   time_point reply_by(const request& r) const { return call_limits{r}.reply_by(loop_.now()); }
 

@@ -1,0 +1,95 @@
+// The stock table on PostgreSQL. See drivers/sql/stock_sessions.hpp.
+#include "drivers/postgres/backend.hpp"
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/locks/lock_driver.hpp"
+#include "drivers/postgres/locks/options.hpp"
+#include "drivers/sql/stock_sessions.hpp"
+
+namespace lockmark::postgres {
+namespace {
+
+struct stock_table {
+  std::vector<statement> statements;  // by stock_statement, and then BEGIN
+  key_space keys;
+};
+
+struct stock_opening : opening {
+  const stock_table& stock;
+};
+
+class stock_session : public lock_session {
+ public:
+  using connection_type = connection;
+
+  explicit stock_session(const stock_opening& o) : lock_session(o), stock_(o.stock) {}
+
+ protected:
+  task<outcome<std::uint64_t>> execute(connection& c, request r, sql::stock_step next) {
+    const std::string name = stock_.keys.name(r.key);
+    const std::string value = std::to_string(next.value);
+    const std::string condition = std::to_string(next.condition);
+    step main = execution(stock_.statements.at(static_cast<std::size_t>(next.what)), name, value,
+                          condition);
+    main.count = next.parameters();
+    if (next.what == sql::stock_statement::rollback) c.wait_limit_ms = 0;
+    send_limited(c, r, main, next.begins ? &stock_.statements.back() : nullptr,
+                 next.is_update() ? "statement_timeout" : "");
+    co_await c.ended(reply_by(r));
+    const answer a = c.answered();
+    if (!a.done()) co_return failed_write(c, a).without_value<std::uint64_t>();
+    if (next.is_update()) co_return a.affected();
+    if (next.what != sql::stock_statement::read) co_return std::uint64_t{0};
+    expect_row(a);
+    co_return a.at(0, 1).number(0);
+  }
+
+ private:
+  const stock_table& stock_;
+};
+
+template <class Session, class... Arguments>
+std::unique_ptr<driver> stock_driver(const driver_setup& setup, concerns about, Arguments... more) {
+  const layout how{.suffix = sql::stock_suffix, .columns = sql::stock_columns};
+  const table rows(setup.run_names, how);
+  const auto stock = std::make_shared<stock_table>(stock_table{{}, setup.run_names.keys});
+  for (std::size_t n = 0; n < sql::stock_statements.size(); ++n) {
+    stock->statements.push_back(
+        {fmt::format("stock{}", n),
+         sql::text_of(static_cast<sql::stock_statement>(n), rows.name(), "$1", "$2", "$3")});
+  }
+  stock->statements.push_back({"begin", "BEGIN"});
+  greeting hello;
+  if (!setup.options.empty()) hello.settings = writing_settings(setup.options);
+  for (const statement& each : stock->statements) hello.prepared.push_back(&each);
+  return std::make_unique<lock_driver>(
+      setup, how, std::move(about), std::move(hello), [stock, more...](const opening& o) {
+        return std::make_unique<Session>(stock_opening{o, *stock}, more...);
+      });
+}
+
+std::unique_ptr<driver> make_lockless(const driver_setup& setup, sql::stock_statement update) {
+  return stock_driver<sql::lockless_rows<stock_session>>(setup, {.writes = true}, update,
+                                                         setup.stock.value_or(0));
+}
+
+}  // namespace
+
+std::unique_ptr<driver> make_resource(const driver_setup& setup) {
+  return stock_driver<sql::guarded_rows<stock_session>>(setup,
+                                                        {.transactions = true, .writes = true});
+}
+
+std::vector<lock_kind> lockless_strategies() {
+  using sql::stock_statement;
+  std::vector<lock_kind> all;
+  for (const auto& [name, update] :
+       {std::pair{"postgres/optimistic_version", stock_statement::write_if_unchanged},
+        std::pair{"postgres/atomic_update", stock_statement::sell},
+        std::pair{"postgres/no_lock", stock_statement::write}}) {
+    all.push_back(sql::lockless_kind(name, every_topology, update, make_lockless));
+    all.back().options = {commit_option};
+  }
+  return all;
+}
+
+}  // namespace lockmark::postgres
