@@ -82,8 +82,7 @@ inline constexpr backend backend_description{
         "redis/setnx:grant=exists redis/lua:watchdog=true redis/lua:script=loaded",
     .libraries = "Redisson,Redlock",
     .fault_topologies = "redis redis-independent",
-    .stock_locks =
-        "redis/lua redis/redisson redis/redisson_fenced:fenced redis/redisson:early_release",
+    .stock_locks = "redis/lua redis/redisson redis/redisson_fenced:fenced redis/lua:early_release",
     .stand_in_locks = "redis/lua redis/redlock redis/sharded",
     .client_topologies = "redis redis-sentinel redis-cluster redis-independent",
     .client_features = feature::lease,

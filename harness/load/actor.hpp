@@ -217,6 +217,7 @@ class actor final : public client {
   std::vector<std::uint64_t> sold_;    // as read from the row of each key
   std::optional<write_ending> write_;  // unset while the transaction is open
   time_point row_call_sent_;
+  duration in_row_calls_{};
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;

@@ -38,7 +38,7 @@ template <class T>
 bool actor::row_call_ended(const outcome<T>& answer) {
   const time_point now = current_time();
   const duration took = now - std::exchange(row_call_sent_, now);
-  if (counted_) stage_.recorder.current().writes.calls_ns += took.count();
+  in_row_calls_ += took;
   if (answer.done()) return true;
   if (count_error("write", answer.template without_value<nothing>())) count_failed_time(now - took);
   if (!write_)
@@ -85,6 +85,7 @@ task<void> actor::renew_until(signal& done) {
 
 task<bool> actor::sell() {
   write_.reset();
+  in_row_calls_ = {};
   const bool has_read = co_await read_rows();
   if (!has_read) co_return false;
   if (stage_.job.stock > 0 && std::ranges::max(sold_) >= stage_.job.stock) {
@@ -170,6 +171,8 @@ void actor::count_write() {
   }
   if (!counted_) return;
   totals.endings.count(how);
+  if (stage_.has_own_rows) in_row_calls_ += finished_ - release_sent_;
+  if (how != write_ending::sold_out) totals.call_times().record(in_row_calls_.count());
   if (stage_.mix.is_mixed())
     stage_.recorder.current().of_operation(plan_.operation).writes.count(how);
   const duration took = finished_ - intended_ - pipe_;

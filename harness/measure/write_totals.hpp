@@ -51,8 +51,8 @@ struct write_totals {
       operation;                 // from the intended start to the end of a successful one
   stats::failed_times failed{};  // the same for the other granted ones
   std::uint64_t retries = 0;
-  std::int64_t calls_ns = 0;      // in the calls of row_session
-  std::int64_t pool_wait_ns = 0;  // the part of that time without a connection
+  std::optional<stats::histogram> calls;  // the time of each to read, write and commit
+  std::int64_t pool_wait_ns = 0;          // the part of that time without a connection
 
   // Of the commits that were acknowledged during the window.
   std::uint64_t commits = 0;
@@ -63,13 +63,14 @@ struct write_totals {
   std::uint64_t doubtful_rows = 0;
 
   stats::histogram& operation_times() { return operation ? *operation : operation.emplace(); }
+  stats::histogram& call_times() { return calls ? *calls : calls.emplace(); }
 
   void merge(const write_totals& other) {
     endings.merge(other.endings);
     if (other.operation) operation_times().merge(*other.operation);
     failed.merge(other.failed);
     retries += other.retries;
-    calls_ns += other.calls_ns;
+    if (other.calls) call_times().merge(*other.calls);
     pool_wait_ns += other.pool_wait_ns;
     commits += other.commits;
     last_commit_ns = std::max(last_commit_ns, other.last_commit_ns);

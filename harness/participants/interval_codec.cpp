@@ -240,8 +240,9 @@ void pass_writes(Bytes& bytes, Interval& i) {
   auto& w = i.writes;
   std::apply(numbers, w.endings.counts);
   for (auto& o : i.operations) std::apply(numbers, o.writes.counts);
-  for (auto* times : {&w.operation, &w.failed.refused, &w.failed.others}) pass(bytes, *times);
-  numbers(w.retries, w.calls_ns, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
+  for (auto* times : {&w.operation, &w.calls, &w.failed.refused, &w.failed.others})
+    pass(bytes, *times);
+  numbers(w.retries, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
           w.doubtful_rows);
 }
 

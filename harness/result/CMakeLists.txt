@@ -10,7 +10,7 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
     freezes.cpp load_json.cpp progress_rules.cpp result_json.cpp result_sections.cpp shortfalls.cpp
     load_causes.cpp recoveries.cpp server_causes.cpp standby.cpp time_account.cpp
     unserved_findings.cpp
-    verdict_json.cpp wait_analysis.cpp waits_json.cpp
+    verdict_json.cpp wait_analysis.cpp waits_json.cpp writes.cpp
   USES lm_measure lm_verdict nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE build_info.cpp)
 add_dependencies(lm_result lm_revision)

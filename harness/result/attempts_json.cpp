@@ -6,6 +6,7 @@
 #include "harness/result/json_values.hpp"
 #include "harness/result/standby.hpp"
 #include "harness/result/wait_analysis.hpp"
+#include "harness/result/writes.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -16,7 +17,8 @@ json operation_json(const result& r, const config::operation& o, const operation
   for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c) {
     counts[std::string(counter_names[c])] = n[static_cast<counter>(c)];
   }
-  const auto granted = static_cast<double>(n[counter::granted]);
+  const auto successful = r.job.writes() ? totals.writes.successful() : n[counter::granted];
+  const auto completed = successful - totals.writes[write_ending::sold_out];
   const stats::attempts responses{
       totals.response, static_cast<std::int64_t>(n.due() - n[counter::granted]), &totals.failed};
   return {{"name", o.name},
@@ -24,8 +26,8 @@ json operation_json(const result& r, const config::operation& o, const operation
           {"keys_per_attempt", o.keys_per_attempt},
           {"wait_ns", o.wait.count()},
           {"counts", std::move(counts)},
-          {"success_rate", ratio(granted, static_cast<double>(n.due()))},
-          {"tps", ratio(granted, r.window_s())},
+          {"success_rate", ratio(static_cast<double>(successful), static_cast<double>(n.due()))},
+          {"tps", ratio(static_cast<double>(completed), selling_time_s(r))},
           {"samples", n.attempts()},
           {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed,
                                          totals.longest_uncounted)}};

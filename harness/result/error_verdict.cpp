@@ -63,21 +63,28 @@ error_verdict judge_errors(const result& r) {
   const std::uint64_t releases = r.lock_has.has(feature::optimistic) ? 0 : n[counter::granted];
   const std::uint64_t renewals = n[counter::renewals] + n[counter::renewals_lost];
   error_verdict v;
-  v.failed = failed_attempts(n) + failed_releases(n) + errors.failed_renewals;
-  v.operations = n.attempts() + releases + renewals;
+  // A failed write in the lock's own transaction also fails its release.
+  const write_tally& writes = r.totals.writes.endings;
+  std::uint64_t failed_writes = writes[write_ending::failed] + writes[write_ending::in_doubt];
+  if (r.rows.place != row_place::second_target)
+    failed_writes -= std::min(failed_writes, failed_releases(n));
+  v.failed = failed_attempts(n) + failed_releases(n) + errors.failed_renewals + failed_writes;
+  v.operations = n.attempts() + ((r.job.writes() ? 2 : 1) * releases) + renewals;
   if (errors.texts.empty()) return v;
   const trouble own = unexcused_trouble(r);
   v.unexpected = !own.errors.texts.empty();
+  failed_writes = std::min(failed_writes, own.errors.total());
   v.many = v.unexpected &&
            (exceeds_failed_share(failed_attempts(own.counts),
                                  n.attempts() - failed_attempts(n) + failed_attempts(own.counts)) ||
             exceeds_failed_share(failed_releases(own.counts), releases) ||
-            exceeds_failed_share(own.errors.failed_renewals, renewals) || lost_time(r).has_value());
+            exceeds_failed_share(own.errors.failed_renewals, renewals) ||
+            exceeds_failed_share(failed_writes, releases) || lost_time(r).has_value());
   const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
   const std::string count = fmt::to_string(top.count);
   if (v.many && v.failed > 0) {
-    const std::uint64_t failed =
-        failed_attempts(own.counts) + failed_releases(own.counts) + own.errors.failed_renewals;
+    const std::uint64_t failed = failed_attempts(own.counts) + failed_releases(own.counts) +
+                                 own.errors.failed_renewals + failed_writes;
     v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
                         {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};
   } else {

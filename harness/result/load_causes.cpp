@@ -154,7 +154,7 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
   }
   if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < 0.5 || r.job.burst > 0 ||
                       r.job.clients_in_all() == 1)) {
-    const bool can_be_searched = !r.job.has_steps() && r.job.operations.empty() && r.job.burst == 0;
+    const bool can_be_searched = r.job.work == work_pool::none && r.job.burst == 0;
     return {cause_kind::none,
             {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}},
             resource::clients};

@@ -127,6 +127,15 @@ struct cluster_report {
   std::optional<message> cause;  // of the violations, if the cluster may explain them
 };
 
+// The rows of a job that writes.
+struct resource_report {
+  std::string target;  // redacted
+  description server;
+  row_place place = row_place::second_target;
+  bool is_control = false;
+  std::optional<stock_totals> counted;  // by the database after the load; unset if it was not asked
+};
+
 struct result {
   // The subject of the run.
   std::string run_id;
@@ -153,7 +162,7 @@ struct result {
 
   // How it ended.
   ending how = ending::failed;
-  std::string why;  // a sentence, unless complete
+  std::string why;                               // a sentence, unless complete
   std::size_t leftovers_at = std::string::npos;  // where `why` turns to an incomplete clean-up
   std::int64_t started_wall_ns = 0;
   std::int64_t window_start_ns = 0;  // monotonic, like the stamps of `found`
@@ -170,6 +179,7 @@ struct result {
   std::optional<time_span> errors_during;  // from the first interval with errors to the last
   std::vector<trouble> troubles;           // only if the job has faults
   cluster_report cluster;
+  resource_report rows;
   stats::interval_bootstrap bootstrap;
   std::optional<floor_measurement> floor;
   stats::histogram hiccup;      // hiccups::by_beat

@@ -9,6 +9,7 @@
 #include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/result/json_values.hpp"
+#include "harness/result/writes.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::run {
@@ -415,6 +416,12 @@ json to_json(const result& r) {
   j["counts"] = counts_section(r);
   j["success_rate"] = r.totals.counts.due() > 0 ? number(r.success_rate()) : json();
   j["tps"] = r.window_ns > 0 ? number(r.tps()) : json();
+  if (r.job.writes()) {
+    const write_totals& w = r.totals.writes;
+    j["success_rate"] = ratio(static_cast<double>(w.endings.successful()),
+                              static_cast<double>(r.totals.counts.due()));
+    j["tps"] = ratio(static_cast<double>(w.commits), selling_time_s(r));
+  }
   j["samples"] = r.attempts();
   j["late_grants"] = late_grants_section(r);
   j["longest_gap"] = gap_section(r);
@@ -427,6 +434,7 @@ json to_json(const result& r) {
   j["burst"] = burst_section(r);
   j["standby"] = standby_section(r);
   j["deadlocks"] = deadlocks_section(r);
+  j["writes"] = writes_section(r);
   j["quantiles"] = quantiles_section(r);
   j["durations"] = durations_section(r);
   j["waits"] = waits_section(r);

@@ -92,8 +92,8 @@ json fairness_section(const result& r) {
   };
   const auto& by_client = r.found.grants_by_client;
   json j;
-  j["jain_run"] = number(jain_of_run(r));
-  j["jain_windowed"] = number(f.jain_windowed());
+  j["jain_run"] = r.job.ramps_clients() ? json() : number(jain_of_run(r));
+  j["jain_windowed"] = r.job.ramps_clients() ? json() : number(f.jain_windowed());
   j["windows"] = f.windows();
   j["owner_change_share"] = number(f.owner_change_share());
   j["working_set_size"] = number(f.working_set_size());

@@ -11,6 +11,7 @@
 #include "harness/result/load_causes.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/server_causes.hpp"
+#include "harness/result/writes.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -41,6 +42,7 @@ class accountant {
     book_failures();
     book_handoffs();
     book_calls();
+    book_writes();
     book_queues();
     std::vector<cause>& all = account_.causes;
     account_.waited_ns += left_.total();
@@ -201,6 +203,11 @@ class accountant {
     if (static_cast<double>(r_.self.reported_p99_ns) > 20 * noise::time_slice_ns) book_pauses();
     if (sum_of(series::hold) > 2 * sum_of(series::release) || mostly_thinks(r_, waits_)) return;
     book(starved_machine(r_), r_.job.rtt == duration{} ? take_any() : take_calls());
+  }
+
+  void book_writes() {
+    if (r_.job.arrives_by_rate() && !r_.verdict.saturated) return;
+    if (const auto slow = find_slow_writes(r_, waits_.busy_ns())) book_on_keys(*slow, slow->ns);
   }
 
   void book_queues() {

@@ -111,6 +111,9 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, timed_faults(s.job), s.injector),
       housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
+      resource_keeper_(l, s.resource.make_admin && !s.resource.shares_server
+                              ? s.resource.make_admin(l)
+                              : nullptr),
       stages_(config::stages_of(s.job).stages, s.job.shortest_wait()),
       cpu_meter_(cpu_meter_for(s, workers)) {
   start_collecting();
@@ -177,6 +180,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
   }
   if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);
+    if (job_.writes()) co_await count_stock(r);
     draw_conclusions(r);
     co_await check_cluster(r);
     co_await check_progress(r);
@@ -238,7 +242,7 @@ task<void> run_controller::next_tick() {
 
 bool run_controller::must_stop_warming_up() const {
   return interrupts() > 0 || server_is_lost() || !load_failure().empty() ||
-         !housekeeper_.stop_reason().empty();
+         !housekeeper_.stop_reason().empty() || !resource_keeper_.stop_reason().empty();
 }
 
 // At least as long as requested, and then until the throughput has settled. Stages, traces, bursts
@@ -403,8 +407,8 @@ bool run_controller::must_end(result& r) const {
   if (interrupts() > 0) {
     r.end_as(ending::interrupted, "interrupted before the measurement was complete");
   }
-  for (const std::string& why :
-       {load_failure(), own_trouble(), faults_.failure(), housekeeper_.stop_reason()}) {
+  for (const std::string& why : {load_failure(), own_trouble(), faults_.failure(),
+                                 housekeeper_.stop_reason(), resource_keeper_.stop_reason()}) {
     if (!why.empty()) r.end_as(ending::failed, why);
   }
   if (server_is_lost()) {
@@ -472,9 +476,10 @@ task<void> run_controller::drain(result& r) {
   // A second connection has a wait of its own.
   const duration patience =
       (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
-  // An attempt that is hurried still has to finish its acquire and its releases.
-  const duration last_calls =
-      2 * (patience + pool_allowance_of(job_.connections, job_.longest_wait()));
+  // An attempt that is hurried still has to finish its acquire and its releases, and its reads and
+  // writes.
+  const duration last_calls = (job_.writes() ? 6 : 2) *
+                              (patience + pool_allowance_of(job_.connections, job_.longest_wait()));
   awake_time draining(since);
   bool hurried = false;
   while (!pool_.all_quiet() || !faults_.over()) {

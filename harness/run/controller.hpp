@@ -45,7 +45,12 @@ class run_controller {
   task<void> rewind(result& r);
   task<void> begin(result& r);
   task<void> look_ahead(result& r);
-  task<void> load_rows();
+  void accept_findings(const std::vector<finding>& found, result& r) const;
+  task<void> load_rows(driver& into);
+  task<void> prepare_resource(result& r);
+  task<void> count_stock(result& r);
+  task<void> wipe_resource(result& r, duration within);
+  void report_leftovers(result& r, const std::string& warning);
   task<void> probe(result& r);
   task<void> measure_floor(result& r);
   task<void> open();
@@ -102,6 +107,7 @@ class run_controller {
   driver_calls calls_;
   faults::schedule faults_;
   housekeeping::housekeeper housekeeper_;
+  housekeeping::housekeeper resource_keeper_;
   stage_meter stages_;
   std::optional<cpu_meter> cpu_meter_;               // unset if this machine cannot be judged
   std::optional<check::guard_replay> guard_replay_;  // if the pool has no register for the job
@@ -111,6 +117,8 @@ class run_controller {
   bool began_preparing_ = false;
   bool may_have_created_ = false;  // data on the servers
   std::string leftovers_;          // the warning, if wiping them failed
+  bool may_have_rows_ = false;     // on the resource
+  stock_totals stock_before_;      // of earlier blocks
   bool probe_failed_ = false;
   bool pool_started_ = false;
   bool load_began_ = false;

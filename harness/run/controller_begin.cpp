@@ -40,14 +40,15 @@ task<void> run_controller::begin(result& r) {
   r.server_is = co_await calls_.wait_for(setup_.behind.prepare(loop_, by), prepared_by, "prepare");
   may_have_created_ = true;
   co_await look_ahead(r);
-  if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows();
-  if (setup_.probe != nullptr) co_await probe(r);
+  if (job_.writes()) co_await prepare_resource(r);
+  if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows(setup_.behind);
+  if (setup_.probe != nullptr && setup_.lock.rows != row_place::only_rows) co_await probe(r);
   if (probe_failed_) co_return;
   if (setup_.measure_floor) co_await measure_floor(r);
   co_await open();
 }
 
-task<void> run_controller::load_rows() {
+task<void> run_controller::load_rows(driver& into) {
   constexpr std::uint64_t rows_per_call = 25'000;
   const std::uint64_t rows = setup_.keys.size();
   const time_point since = loop_.now();
@@ -57,9 +58,8 @@ task<void> run_controller::load_rows() {
                  static_cast<double>(from) / static_cast<double>(rows));
     const auto until = static_cast<std::uint32_t>(std::min(rows, from + rows_per_call));
     const time_point by = loop_.now() + creating_within;
-    co_await calls_.wait_for(
-        setup_.behind.load_rows(loop_, static_cast<std::uint32_t>(from), until, by), by,
-        "load_rows");
+    co_await calls_.wait_for(into.load_rows(loop_, static_cast<std::uint32_t>(from), until, by), by,
+                             "load_rows");
   }
 }
 
@@ -118,12 +118,17 @@ task<void> run_controller::look_ahead(result& r) {
   found.push_back({false, housekeeper_.marker_warning()});
   found.push_back({false, housekeeper_.quota_warning()});
   found.push_back({true, housekeeper_.stop_reason()});
+  accept_findings(found, r);
+}
+
+void run_controller::accept_findings(const std::vector<finding>& found, result& r) const {
   for (const finding& f : found) {
     if (f.unchecked || f.sentence.empty()) continue;
     if (f.fatal && f.exceeds != client_limit::none) {
       throw too_many_clients(f.sentence, f.exceeds == client_limit::of_this_machine);
     }
     if (f.fatal) throw usage_error(f.sentence);
+    if (std::ranges::count(r.preflight, f.sentence) > 0) continue;
     r.preflight.push_back(f.sentence);
     if (setup_.on_finding) setup_.on_finding(f.sentence);
   }

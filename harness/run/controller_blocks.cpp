@@ -13,7 +13,7 @@ constexpr duration poll_for_rewind_every = std::chrono::milliseconds{1};
 bool left_keys_free(const result& r) {
   const tally& counts = r.totals.counts;
   return r.how == ending::complete && r.violations() == 0 && r.found.suspects.empty() &&
-         r.totals.errors.total() == 0 && counts.answered() == counts.attempts();
+         r.totals.errors.total() == 0 && counts.answered() == counts.attempts() && r.job.stock == 0;
 }
 
 }  // namespace
@@ -42,6 +42,7 @@ task<void> run_controller::rewind(result& r) {
   next.server_is = std::move(r.server_is);
   next.preflight = std::move(r.preflight);
   next.probe = std::move(r.probe);
+  next.rows.server = std::move(r.rows.server);
   next.floor = r.floor;  // the gate needs only one for each process
   r = std::move(next);
 

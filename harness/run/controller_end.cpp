@@ -11,6 +11,7 @@
 #include "harness/result/freezes.hpp"
 #include "harness/result/progress_rules.hpp"
 #include "harness/result/shortfalls.hpp"
+#include "harness/result/writes.hpp"
 #include "harness/run/cluster_events.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/final_probe.hpp"
@@ -124,7 +125,7 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
   for (const auto& [name, sum] : watch_->sampled_waits()) r.server[name] = sum;
   r.server_did = take_report(r.server);
-  if (!setup_.lock.has.has(feature::optimistic)) co_return;
+  if (!setup_.lock.has.has(feature::optimistic) || job_.writes()) co_return;
   const auto totals =
       co_await calls_.wait_for(setup_.behind.commits(loop_, deadline), deadline, "commits");
   std::vector<std::uint64_t> commits = totals;
@@ -226,6 +227,7 @@ task<void> run_controller::close(result& r, duration wipe_within) {
     watch_->look(phase::cleaning, 0, 0);
     co_await end_workers(r);
   }
+  co_await wipe_resource(r, wipe_within);
   co_await housekeeper_.finish();
   if (!began_preparing_) co_return;
   // A lost server is asked once more, in case it is back, but not waited for.
@@ -259,15 +261,20 @@ task<void> run_controller::wipe(result& r, duration within) {
     r.preflight.push_back(fmt::format("the run's data could not be removed: {}", wrong));
     co_return;
   }
-  leftovers_ = housekeeper_.leftovers(wrong, setup_.target, {setup_.run_id, {}, job_.prefix});
-  if (leftovers_.empty()) co_return;
+  report_leftovers(r,
+                   housekeeper_.leftovers(wrong, setup_.target, {setup_.run_id, {}, job_.prefix}));
+}
+
+void run_controller::report_leftovers(result& r, const std::string& warning) {
+  if (warning.empty()) return;
+  leftovers_ += (leftovers_.empty() ? "" : "; ") + warning;
   if (r.how != ending::complete) {
-    r.leftovers_at = r.why.size();
-    r.why += "; " + leftovers_;
-    co_return;
+    r.leftovers_at = std::min(r.leftovers_at, r.why.size());
+    r.why += "; " + warning;
+    return;
   }
-  r.preflight.push_back(leftovers_);
-  if (setup_.on_leftovers) setup_.on_leftovers(leftovers_);
+  r.preflight.push_back(warning);
+  if (setup_.on_leftovers) setup_.on_leftovers(warning);
 }
 
 // Everything else has ended by now, and all measurements are in the result.
@@ -313,6 +320,7 @@ void run_controller::draw_conclusions(result& r) {
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
   if (guard_replay_) r.found.guard = guard_replay_->counts();
   pool_.tell(r);
+  judge_writes(r);
   if (job_.burst > 0 && !was_cut) end_with_burst(r);
   warn_of_unknown_keys(r);
   check_locks_were_held(r);

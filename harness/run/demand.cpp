@@ -123,4 +123,15 @@ demand demand_of(const config::job& job) {
           .work = job.work};
 }
 
+demand demand_on_resource(const config::job& job, bool has_lock) {
+  demand load = demand_of(job);
+  load.clients =
+      (has_lock ? load.client_connections() : 0) +
+      (job.connections.is_pool() ? job.connections.connections_for(load.clients) : load.clients);
+  load.connections = {};
+  load.work = work_pool::none;
+  load.max_grants *= 2;  // a write takes about twice the statements of a lock
+  return load;
+}
+
 }  // namespace lockmark::run

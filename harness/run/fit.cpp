@@ -45,6 +45,38 @@ void check_memory(const config::job& job) {
                          true);
 }
 
+void check_write(const config::job& job, const lock_kind& lock) {
+  const bool has_own_rows = lock.rows != row_place::second_target;
+  if (!job.writes()) {
+    if (lock.rows != row_place::only_rows) return;
+    throw usage_error(
+        "{} needs a job that writes; use the job stock, or --set resource.write=locked", lock.name);
+  }
+  if (!has_own_rows && lock.has.has(feature::optimistic)) {
+    throw usage_error(
+        "resource.write: {} is optimistic and cannot guard a row elsewhere; choose a lock on a SQL "
+        "database",
+        lock.name);
+  }
+  if (has_own_rows && job.write != config::write_mode::locked) {
+    throw usage_error(
+        "resource.write: {} needs a lock outside the row's transaction, and {} is not one; use "
+        "resource.write=locked",
+        config::text_form<config::write_mode>::print(job.write), lock.name);
+  }
+  if (job.write == config::write_mode::fenced && !lock.has.has(feature::fencing_token) &&
+      !lock.takes_any_option) {
+    throw usage_error(
+        "resource.write: fenced needs fencing tokens, but {} has none; see lockmark list",
+        lock.name);
+  }
+  if (job.trace_file.empty() && job.key_count() > config::max_keys_with_rows) {
+    throw usage_error(
+        "keys: resource.write needs a row for each key, so it supports at most {} keys",
+        config::max_keys_with_rows);
+  }
+}
+
 void check_steps(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
   if (workload.has_steps && job.reentrancy > 1) {
     throw usage_error("reentrancy: workload {} does not acquire a key twice", workload.name);
@@ -91,6 +123,7 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
                       config::print_connections(job.connections), reason);
   }
   check_steps(job, lock, workload);
+  check_write(job, lock);
   const features missing = workload.needs.without(lock.has);
   if (!missing.empty()) {
     throw usage_error("workload {} needs features that lock {} does not have: {}", workload.name,

@@ -5,6 +5,9 @@
 namespace lockmark::run {
 
 void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t holders) {
+  if (job.writes() && holders != 1)
+    throw usage_error("resource.write: needs a lock with one holder at a time, but {} allows more",
+                      lock.name);
   if (job.guard == config::guard_kind::none) return;
   if (lock.has.has(feature::optimistic)) {
     throw usage_error(

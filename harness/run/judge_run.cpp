@@ -12,6 +12,7 @@
 #include "harness/result/shortfalls.hpp"
 #include "harness/result/standby.hpp"
 #include "harness/result/wait_analysis.hpp"
+#include "harness/result/writes.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/run/external_client.hpp"
 #include "harness/run/run_job.hpp"
@@ -217,8 +218,10 @@ std::optional<message> few_took_most(const result& r) {
 }  // namespace
 
 std::optional<message> result::untested() const {
-  if (violations() > 0 || (answered() && found.chances > 0)) return std::nullopt;
+  if (violations() > 0) return std::nullopt;
   if (!answered()) return message{"untested_nothing", {nothing_measured(*this)}};
+  if (auto why = why_writes_untested(*this)) return why;
+  if (found.chances > 0) return std::nullopt;
   const auto because = [](std::string id) { return message{"untested_" + id, {}}; };
   if (lock_has.has(feature::optimistic)) return because("no_conflict");
   if (job.clients_in_all() == 1) return because("one_client");

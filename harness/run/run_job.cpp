@@ -24,6 +24,7 @@ worker_setup worker_setup_for(const setup& s, const workload& what, const window
   roles.leaves_data = s.lock.leaves_data;
   roles.has_steps = s.workload.has_steps;
   roles.backlog_events = s.backlog_events;
+  roles.resource = s.resource.rows;
   return roles;
 }
 
@@ -85,6 +86,12 @@ result blank_result(const setup& s) {
   r.client = s.client;
   r.idle_latency = s.idle_latency;
   r.paced = s.pacer != nullptr;
+  if (!s.job.writes()) return r;
+  r.rows.target = s.resource.rows != nullptr ? s.resource.target : s.target;
+  r.rows.place = s.lock.rows;
+  r.rows.is_control = s.job.is_control || s.lock.is_control;
+  if (s.lock.rows == row_place::own_table) r.promises = safety::transaction;
+  if (s.job.write == config::write_mode::early_release) r.promises = safety::none;
   return r;
 }
 

@@ -35,6 +35,14 @@ struct external_client {
   bool has_server = true;  // false: the target is only a command
 };
 
+// The rows of a job that writes, unless its lock has them.
+struct resource_setup {
+  driver* rows = nullptr;
+  std::string target{};        // redacted
+  bool shares_server = false;  // with the lock, whose admin then looks after both
+  std::function<std::unique_ptr<server_admin>(loop&)> make_admin{};
+};
+
 struct setup {
   config::job job;
   const lock_kind& lock;
@@ -63,6 +71,7 @@ struct setup {
   std::function<std::unique_ptr<driver>()> make_stand_in{};
   // Called with a sentence for the user if the run's data may still be on the servers.
   std::function<void(const std::string& sentence)> on_leftovers{};
+  resource_setup resource{};
   std::optional<external_client> external{};
   std::optional<client_code> client{};  // of an external client
   std::string client_log{};             // the file with its standard error; empty: none

@@ -111,6 +111,8 @@ class run_evidence {
 
   // A probe that fails also shows as a violation or as a stuck key.
   void read_probe() {
+    if (at("/writes/has_lock") == false)
+      return found_.leave_open(kind::lock_probe, "there is no lock to probe", no_contention);
     if (!at("/verdict/probe").is_object()) return;
     const std::string result = at("/verdict/probe/state");
     const std::string text = at("/verdict/probe/text");
@@ -318,6 +320,8 @@ class run_evidence {
       found_.refute(kind::advisory,
                     {"verdict_timeout_ignored", {std::to_string(count("/late_grants/count"))}});
     }
+    if (at("/writes/control") == true && at("/writes/lost_updates") == 0)
+      found_.refute(kind::advisory, {"verdict_blind_control", {}});
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
     if (!at("/standby").is_null()) return;
     if (has_harmful_faults()) {
@@ -358,7 +362,8 @@ class run_evidence {
   std::optional<message> unserved_clients() const {
     if (const auto& success = at("/success_rate");
         success.is_number() && success < least_usual_success) {
-      return message{"verdict_few_granted", {success_percent(success.get<double>())}};
+      return message{at("/writes").is_null() ? "verdict_few_granted" : "verdict_few_committed",
+                     {success_percent(success.get<double>())}};
     }
     if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
     if (has_shut_out_client()) return message{"verdict_shut_out", {}};
@@ -383,6 +388,7 @@ class run_evidence {
 
   // A job with a fault asks whether exclusion survives it. Earlier formats keep their reservation.
   bool needs_no_contention(const message& why) const {
+    if (at("/writes/control") == true) return why.is(finding_type::untested_without_contention);
     if (at("/verdict/noise").is_null() || at("/verdict/probe/state") != "passed" ||
         has_harmful_faults())
       return false;
@@ -393,6 +399,8 @@ class run_evidence {
 
   // A violation counts in any run. Its absence counts only if the experiment took place.
   void read_exclusion() {
+    if (count("/safety/lost_updates") > 0 && at("/writes/message").is_object())
+      return found_.refute(kind::exclusion, saved_message(at("/writes/message")));
     if (const std::uint64_t violations = count("/verdict/violations"); violations > 0) {
       const char* const id = violations == 1 ? "verdict_violation" : "verdict_violations";
       return found_.refute(kind::exclusion, {id, {std::to_string(violations)}});

@@ -1,0 +1,130 @@
+#include "harness/result/writes.hpp"
+
+#include <fmt/format.h>
+
+#include "harness/base/lists.hpp"
+#include "harness/result/json_values.hpp"
+#include "harness/result/phrases.hpp"
+
+namespace lockmark::run {
+namespace {
+
+struct stock_audit {
+  std::uint64_t overwritten = 0;
+  std::uint64_t missing =
+      0;  // acknowledged, but not in the database; commits in doubt may hide more
+  std::uint64_t unexplained = 0;  // in the database, but neither acknowledged nor in doubt
+  std::uint64_t oversold = 0;
+
+  explicit stock_audit(const result& r) {
+    if (!r.rows.counted) return;
+    const auto excess = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
+    const stock_totals& rows = *r.rows.counted;
+    const write_totals& told = r.totals.writes;
+    overwritten = excess(rows.commits, rows.sold);
+    missing = excess(told.acknowledged_rows, rows.commits);
+    oversold = rows.oversold;
+    if (r.job.stock > 0 && told.acknowledged_rows / r.job.key_count() >= r.job.stock)
+      oversold = std::max(oversold, told.acknowledged_rows - (r.job.stock * r.job.key_count()));
+    // A participant that died has not reported its last commits.
+    const bool knows_all = r.absent_share <= 0 && r.how == ending::complete;
+    unexplained =
+        excess(rows.sold, rows.commits) +
+        (knows_all ? excess(rows.commits, told.acknowledged_rows + told.doubtful_rows) : 0);
+  }
+
+  std::uint64_t lost() const { return overwritten + missing; }
+};
+
+message describe_losses(const result& r, const stock_audit& audit) {
+  const std::string lost = fmt::to_string(audit.lost());
+  if (audit.missing > 0) return {"writes_missing", {lost, fmt::to_string(audit.missing)}};
+  if (audit.oversold > 0) return {"writes_oversold", {fmt::to_string(audit.oversold), lost}};
+  if (audit.lost() == 1) return {"writes_lost_one", {}};
+  const bool lock_held = r.violations() == r.found.lost_updates;
+  const bool is_early = lock_held && r.job.write == config::write_mode::early_release;
+  return {is_early ? "writes_lost_early" : "writes_lost", {lost}};
+}
+
+json operation_quantiles(const result& r) {
+  write_totals w = r.totals.writes;
+  w.failed.merge(r.totals.failed_response.times);
+  const auto failed = r.responses().censored + static_cast<std::int64_t>(w.endings.unsuccessful());
+  return over_all_attempts({w.operation_times(), failed, &w.failed}, {}, r.job.seed,
+                           r.totals.longest_uncounted);
+}
+
+}  // namespace
+
+void judge_writes(result& r) {
+  const stock_audit audit(r);
+  r.found.lost_updates += r.rows.is_control ? audit.missing : audit.lost();
+  if (audit.unexplained > 0)
+    r.shortfalls.push_back({"writes_unexplained", {fmt::to_string(audit.unexplained)}});
+}
+
+std::optional<message> why_writes_untested(const result& r) {
+  if (!r.job.writes()) return std::nullopt;
+  if (!r.rows.counted) return message{"untested_uncounted", {}};
+  if (r.rows.counted->commits == 0) return message{"untested_no_commit", {}};
+  if (r.rows.is_control) return message{"untested_control", {}};
+  return std::nullopt;
+}
+
+double selling_time_s(const result& r) {
+  const write_totals& w = r.totals.writes;
+  if (w.endings[write_ending::sold_out] == 0 || w.commits == 0) return r.window_s();
+  return to_seconds(duration{w.last_commit_ns - r.window_start_ns});
+}
+
+std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
+  const write_totals& w = r.totals.writes;
+  if (!w.calls || r.rows.place != row_place::second_target) return std::nullopt;
+  const auto ns = static_cast<double>(w.calls->sum_ns());
+  const auto pool_ns = static_cast<double>(w.pool_wait_ns);
+  if (ns < notable_queue_share * busy_ns) return std::nullopt;
+  const auto share = [busy_ns](double part) {
+    return whole_percent(std::min(1.0, part / busy_ns));
+  };
+  if (2 * pool_ns > ns)
+    return cause{cause_kind::pool, {"bottleneck_write_pool", {share(pool_ns)}}, resource::pool, ns};
+  return cause{cause_kind::server,
+               {"bottleneck_write", {share(ns), rough_time(w.calls->mean_ns())}},
+               resource::server,
+               ns};
+}
+
+json writes_section(const result& r) {
+  if (!r.job.writes()) return {};
+  const write_totals& w = r.totals.writes;
+  const stock_audit audit(r);
+  const auto if_counted = [&r](std::uint64_t n) { return r.rows.counted ? json(n) : json(); };
+  json counts;
+  for (std::size_t i = 0; i < write_ending_names.size(); ++i)
+    counts[std::string(write_ending_names.at(i))] = w.endings.counts.at(i);
+  json server = json::object();
+  for (const auto& [name, value] : r.rows.server) server[name] = value;
+  const bool hides_retries = r.client && w.retries == 0;
+  const bool has_calls = w.calls && !r.lock_has.has(feature::optimistic);
+  return {{"mode", config::text_form<config::write_mode>::print(r.job.write)},
+          {"target", r.rows.target},
+          {"has_lock", r.rows.place != row_place::only_rows},
+          {"control", r.rows.is_control},
+          {"stock", r.job.stock > 0 ? json(r.job.stock) : json()},
+          {"counts", std::move(counts)},
+          {"selling_s", selling_time_s(r)},
+          {"retries_per_attempt", hides_retries ? json()
+                                                : ratio(static_cast<double>(w.retries),
+                                                        static_cast<double>(r.attempts()))},
+          {"write_p50_ns", has_calls ? json(w.calls->value_at_quantile(0.5)) : json()},
+          {"operation", operation_quantiles(r)},
+          {"acknowledged_updates", w.acknowledged_rows},
+          {"doubtful_updates", w.doubtful_rows},
+          {"stored_updates", if_counted(r.rows.counted.value_or(stock_totals{}).commits)},
+          {"lost_updates", if_counted(audit.lost())},
+          {"oversold", r.job.stock > 0 ? if_counted(audit.oversold) : json()},
+          {"message", audit.lost() > 0 ? message_json(describe_losses(r, audit)) : json()},
+          {"server", std::move(server)}};
+}
+
+}  // namespace lockmark::run

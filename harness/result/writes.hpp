@@ -1,0 +1,23 @@
+// The results of a job that writes, with the database as the judge. See harness/resource.hpp.
+#pragma once
+
+#include <optional>
+
+#include "harness/result/cause.hpp"
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+
+// Adds the lost updates to the run's findings, except those that a control expects.
+void judge_writes(result& r);
+
+// Why the rows cannot show that the lock held; nothing if they can.
+std::optional<message> why_writes_untested(const result& r);
+
+// The time in which the stock was being sold: the window, or less if it ran out.
+double selling_time_s(const result& r);
+
+// The time in calls to a resource, if it is a notable part of `busy_ns`.
+std::optional<cause> find_slow_writes(const result& r, double busy_ns);
+
+}  // namespace lockmark::run
