@@ -13,6 +13,7 @@
 #include "harness/report/run_text.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/client_sizing.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/next_step.hpp"
 #include "runner/saving/junit_names.hpp"
@@ -94,6 +95,8 @@ void runner::check(config::job job, const std::string& target) const {
   if (std::ranges::none_of(known.locks(), fits)) return;  // servers() reports the unknown name
   const lock_kind& lock = lock_for(known, expected, job);
   lock_options(lock, job);
+  if (target.starts_with("local:")) expected.local_name = target;
+  resource_target_of(job, lock, expected);
   if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
   const bool is_natural = job.workload == "auto";
   run::check_fit(job, lock,
@@ -119,6 +122,12 @@ resolved_target& runner::servers(const std::string& target, const inject::fault_
     announce(line_title_.empty() ? "lockmark" : line_title_, "starting servers");
   }
   return servers_.emplace(target, context_.host->reach(target, needs)).first->second;
+}
+
+const resolved_target* runner::resource_for(config::job job, const resolved_target& where) {
+  if (!job.writes()) return nullptr;
+  const std::string target = resource_target_of(job, lock_for(context_.known, where, job), where);
+  return target.empty() ? nullptr : &servers(target);
 }
 
 void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
@@ -223,6 +232,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   if (!plan.job.trace_file.empty()) clear_progress();
   present_trace(plan.job, given_.output.quiet);
   start();
+  request.resource = resource_for(plan.job, where);
   if (bar_) {
     bar_->show(plan.row);
   } else {

@@ -66,6 +66,8 @@ class runner {
   // Starts the servers of a `local:` target. Calls with the same target share them until
   // stop_servers(). Throws usage_error and local::start_error.
   resolved_target& servers(const std::string& target, const inject::fault_needs& needs = {});
+  // The same for the second target of a job that writes. Null if it needs none.
+  const resolved_target* resource_for(config::job job, const resolved_target& where);
   void stop_servers() { servers_.clear(); }
 
   // Makes one run. `request` may set a pacer, limits or other special requirements. Throws as

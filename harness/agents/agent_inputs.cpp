@@ -10,6 +10,7 @@
 #include "harness/base/url_text.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/faults/proxy/detour.hpp"
+#include "harness/participants/assignment.hpp"
 
 namespace lockmark::agents {
 namespace {
@@ -130,7 +131,8 @@ void agent_inputs::download_files() {
     inputs_.targets[assignment_.numbers(i)] = localized(target, !is_command_target(target), paths);
   }
   for (const auto& [name, value] : assignment_.options()) {
-    inputs_.options[name] = localized(value, name == "server", paths);
+    inputs_.options[name] =
+        localized(value, name == "server" || name == run::resource_option, paths);
   }
   inputs_.trace_spool = with_paths(assignment_.trace_spool(), paths);
 }
@@ -167,8 +169,8 @@ void agent_inputs::open_listeners() {
     ways[remote.address] = relay_->listen_for(remote, assignment_.keeps_ports(), folder);
   }
   for (auto& [number, target] : inputs_.targets) target = through_relay(target, ways);
-  if (const auto server = inputs_.options.find("server"); server != inputs_.options.end()) {
-    server->second = through_relay(server->second, ways);
+  for (auto& [name, value] : inputs_.options) {
+    if (name == "server" || name == run::resource_option) value = through_relay(value, ways);
   }
 }
 

@@ -80,6 +80,10 @@ task<void> check_server_work(loop& l, subject& what, checklist& checks) {
 }
 
 task<void> check_lock(loop& l, subject& what, diagnosis& result) {
+  if (what.has_only_rows) {
+    if (!result.setup_error) co_await check_server_work(l, what, result.checks);
+    co_return;
+  }
   if (count_of(result.checks, check_status::failed) > 0) {
     result.checks.push_back({"lock", check_status::unchecked, "fix the failed checks first"});
     co_return;
@@ -118,7 +122,9 @@ task<void> diagnose(loop& l, subject& what, diagnosis& result) {
     began_preparing = true;
     result.server = co_await what.lock.prepare(l, l.now() + housekeeping::contact_timeout);
     may_have_created = true;
-    result.checks.push_back({"set-up", check_status::ok, "connected and prepared the lock"});
+    result.checks.push_back({"set-up", check_status::ok,
+                             what.has_only_rows ? "connected and created the rows"
+                                                : "connected and prepared the lock"});
     if (keeper.has_server()) result.checks.push_back(cluster_check(keeper));
     co_await check_settings(l, what, result.checks);
     if (count_of(result.checks, check_status::failed) == 0) {

@@ -22,6 +22,7 @@ struct subject {
   bool client_declares_features = false;
   bool is_external_client = false;
   housekeeping::stand_in_maker stand_in{};
+  bool has_only_rows = false;  // the driver has the rows of a job that writes, and no lock
 };
 
 struct diagnosis {

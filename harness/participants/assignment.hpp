@@ -14,6 +14,9 @@ namespace lockmark::run {
 // Later orders, as bytes over the same socket.
 enum class order : char { go = 'g', stop = 's', hurry = 'h', close = 'c' };
 
+// The option that carries the URL of a second target to participants. Options are never saved.
+inline constexpr const char* resource_option = "resource.target";
+
 struct assignment {
   config::job job;
   std::string lock;

@@ -167,6 +167,7 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
                      std::string(with.lock.name)};
   roles.leaves_data = with.lock.leaves_data;
   roles.has_steps = with.workload.has_steps;
+  roles.resource = with.resource.get();
   check::event_writer events(own.events, a.own.event_room(own_memory));
   const real_clock clock;
   loop l{clock};

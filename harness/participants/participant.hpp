@@ -18,6 +18,7 @@ struct equipment {
   std::unique_ptr<driver> behind;
   // Called before the sessions open, once an external client is built. May throw, and may be empty.
   std::function<void()> check{};
+  std::unique_ptr<driver> resource{};  // as in worker_setup
 };
 using outfitter = std::function<equipment(const assignment&)>;
 

@@ -12,6 +12,7 @@
 #include "program/options/groups.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/servers/admins.hpp"
@@ -25,12 +26,40 @@ struct doctor_options : command_options {
   std::string format = "text";
 };
 
+// Adds the checks of the database that has the job's rows, unless the lock has them.
+void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
+                       const config::job& job, doctor_report& r) {
+  const std::string target = resource_target_of(job, lock, lock_is);
+  const resolved_target second = target.empty() ? resolved_target{} : resolve_target(target);
+  const resolved_target& where = target.empty() ? lock_is : second;
+  const names run_names{new_run_id(), {}, job.prefix};
+  const auto rows = make_resource(job, lock, where.url, run_names.run);
+  if (!rows) return;
+  const real_clock clock;
+  loop l{clock};
+  const admin_maker make_admin = admin_for(where, job, run_names.run);
+  doctor::subject what{.lock = *rows,
+                       .admin = make_admin ? make_admin(l) : nullptr,
+                       .target = where.redacted,
+                       .run_names = run_names,
+                       .load = run::demand_on_resource(job, where.url == lock_is.url),
+                       .plan = {},
+                       .has_only_rows = true};
+  doctor::diagnosis found;
+  run_to_end(l, doctor::diagnose(l, what, found));
+  for (const doctor::check_result& check : found.checks)
+    r.found.checks.push_back({"resource", check.status, check.detail});
+  if (!r.found.setup_error) r.found.setup_error = found.setup_error;
+  std::ranges::move(rows->permissions(), std::back_inserter(r.permissions));
+}
+
 doctor_report diagnose_target(const catalogue& known, const resolved_target& where,
                               config::job job) {
   const lock_kind& lock = lock_for(known, where, job);
   const option_values options = lock_options(lock, job);
+  if (job.writes()) run::check_fit(job, lock, known.workload(known.natural_workload(lock, job)));
   const names one_key{new_run_id(), {"k0"}, job.prefix};
-  const auto lock_driver = lock.make({where.url, one_key, options});
+  const auto lock_driver = lock.make({where.url, one_key, options, "", stock_of(job)});
   const real_clock clock;
   loop l{clock};
   const admin_maker make_admin = admin_for(where, job, one_key.run);
@@ -47,10 +76,12 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
                                 .session_timeout = job.session_timeout},
                        .client_declares_features = is_own_client(lock.name),
                        .is_external_client = backend_of(lock.name) == "exec",
-                       .stand_in = stand_in_for(known, where, job)};
+                       .stand_in = stand_in_for(known, where, job),
+                       .has_only_rows = lock.rows == row_place::only_rows};
   doctor_report r{std::string(lock.name), where.redacted, {}};
   run_to_end(l, doctor::diagnose(l, what, r.found));
   r.permissions = lock_driver->permissions();
+  diagnose_resource(where, lock, job, r);
   if (where.form != any_server_form) return r;
   for (doctor::check_result& check : r.found.checks) {
     if (check.status != doctor::check_status::ok) continue;

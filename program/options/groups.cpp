@@ -131,9 +131,9 @@ void declare_load(CLI::App& app, command_options& to) {
   declare(app, "--rate", load.rate, "RATE",
           "start attempts at this rate, such as 500/s or 500, even if the lock cannot keep up; "
           "this turns a closed loop into an open loop");
-  declare_each(
-      app, "--stage", load.stages, "TIME:RATE",
-      "ramp the rate to RATE over TIME, such as 30s:500/s; a TIME of 0s is a step (repeatable)");
+  declare_each(app, "--stage", load.stages, "TIME:RATE",
+               "ramp the rate or the clients over TIME, such as 30s:500/s or 30s:50clients; a TIME "
+               "of 0s is a step (repeatable)");
   declare(app, "--wait", load.wait, "TIME", "acquire timeout (same as --set wait=TIME)");
   declare(app, "--lease", load.lease, "TIME",
           "time after which the lock expires (same as --set lease=TIME)");

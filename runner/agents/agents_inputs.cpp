@@ -19,6 +19,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/faults/proxy/detour.hpp"
+#include "harness/participants/assignment.hpp"
 #include "runner/agents/passfile.hpp"
 
 namespace lockmark::cli {
@@ -125,6 +126,7 @@ class input_collector {
       const std::string url = who.target_of(p);
       inputs_.targets.push_back(where.form == "exec" ? command_target(url, server) : portable(url));
     }
+    add_resource();
     if (who.job.trace_spool.empty()) return;
     inputs_.trace_spool = attach_file(fmt::format("the trace {}", who.job.trace_file),
                                       who.job.trace_spool, agents::max_trace_bytes);
@@ -136,6 +138,19 @@ class input_collector {
   std::string option(const std::string& name) const {
     const auto found = inputs_.options.find(name);
     return found == inputs_.options.end() ? "" : found->second;
+  }
+
+  void add_resource() {
+    const auto parsed = config::parse_target(option(run::resource_option));
+    if (!parsed) return;
+    announced_.clear();
+    passfile_.clear();
+    owner_ = "the resource's ";
+    attach_passfile(*parsed);
+    const agents::participant_target rows = portable(option(run::resource_option));
+    inputs_.options[run::resource_option] = rows.url;
+    for (agents::participant_target& each : inputs_.targets)
+      std::ranges::copy(rows.endpoints, std::back_inserter(each.endpoints));
   }
 
   bool is_local_address(const config::host_port& address) {
@@ -161,8 +176,8 @@ class input_collector {
                    .is_secret = is_secret});
   }
 
-  std::string attach_credential(std::string purpose, std::function<std::string()> text) {
-    return attach({.purpose = std::move(purpose), .files = {}, .credential = std::move(text)});
+  std::string attach_credential(const std::string& purpose, std::function<std::string()> text) {
+    return attach({.purpose = owner_ + purpose, .files = {}, .credential = std::move(text)});
   }
 
   // Agents read a rotating password from a file that follows its source on the coordinator.
@@ -275,6 +290,7 @@ class input_collector {
   }
 
   agents::run_inputs inputs_;
+  std::string owner_;                        // of the credentials; empty for the lock's
   std::string passfile_;                     // its placeholder; empty if there is none
   faults::detours announced_;                // each address maps to itself
   std::map<std::string, bool> is_loopback_;  // by host name

@@ -28,7 +28,7 @@ config::job latency_job(const config::job& of) {
   job.stages.clear();
   job.trace_file.clear();
   job.operations.clear();
-  job.burst = 0;
+  job.burst = job.stock = 0;
   job.keys_per_attempt = 1;
   job.faults.clear();
   job.keys = {.kind = config::key_choice::shape::own};
@@ -49,9 +49,12 @@ duration measure_idle_latency(const catalogue& known, resolved_target& where,
   request.from = of.from;
   request.host = of.host;
   request.probes = of.probes;
+  request.resource = of.resource;
   const std::optional<run::result> r = execute_unsaved(known, where, std::move(request));
   if (!r) return {};
   const auto median = [&](run::series s) { return duration{r->totals[s].value_at_quantile(0.5)}; };
+  if (const auto& whole = r->totals.writes.operation)
+    return duration{whole->value_at_quantile(0.5)};
   return median(run::series::service) + median(run::series::release) + median(run::series::pipe);
 }
 

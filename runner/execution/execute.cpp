@@ -10,6 +10,7 @@
 #include "deploy/inject/local_injector.hpp"
 #include "deploy/local/effective_settings.hpp"
 #include "drivers/combined.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/guarding.hpp"
@@ -17,6 +18,7 @@
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/participants.hpp"
 #include "runner/execution/recorded_execution.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/execution/verdict_setup.hpp"
 #include "runner/jobs/limits.hpp"
@@ -195,7 +197,7 @@ struct resolved_job {
     for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
     if (e.from != nullptr) check_for_agents(where);
     if (e.from != nullptr) e.from->place(e.job, lock);
-    if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows);
+    if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows || e.job.writes());
     if (e.pacer != nullptr) e.job.stop_duration = e.job.stop_at_most = config::longest_duration;
     if (needs_rows) check_rows(lock, e.job);
     holders = checked_holders(e, lock, workload, options);
@@ -230,6 +232,10 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
 }
 
 void refuse_hidden(const config::job& job) {
+  if (job.resource_target.find(hidden) != std::string::npos)
+    throw usage_error(
+        "resource.target: its password was redacted when the job was saved; supply it with --set "
+        "resource.target=URL");
   const std::string key = config::hidden_command(job);
   if (key.empty()) return;
   throw usage_error(
@@ -257,7 +263,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const std::string url = injector && !apart ? injector->url_of() : where.url;
   const names run_names = names_of(e.job, run_id);
   const std::string client_log = (run_folder_of(e, run_id) / "adapter.log").string();
-  const auto behind = make_driver(known, lock, where, {url, run_names, options, client_log});
+  const auto behind =
+      make_driver(known, lock, where, {url, run_names, options, client_log, stock_of(e.job)});
+  run_resource resource(e.job, where, e.resource, e.host->starts_processes());
   const auto client = inspect_client(e.job, where.url);
   if (client && e.on_client) e.on_client(client->code);
   if (where.form == any_server_form && inject::needs_of(e.job).proxies && e.check_proxy_is_used) {
@@ -266,18 +274,19 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;
   };
-  const run::process_pool_setup apart_setup{.job = e.job,
-                                            .lock = lock,
-                                            .workload = workload,
-                                            .options = participant_options(e, options, client),
-                                            .holders = holders,
-                                            .run_id = run_id,
-                                            .target_of = way_of,
-                                            .notes_answers = e.history,
-                                            .shown_target = where.redacted,
-                                            .topology = where.topology,
-                                            .paced = e.pacer != nullptr,
-                                            .client_log = client_log};
+  const run::process_pool_setup apart_setup{
+      .job = e.job,
+      .lock = lock,
+      .workload = workload,
+      .options = resource.for_participants(participant_options(e, options, client)),
+      .holders = holders,
+      .run_id = run_id,
+      .target_of = way_of,
+      .notes_answers = e.history,
+      .shown_target = where.redacted,
+      .topology = where.topology,
+      .paced = e.pacer != nullptr,
+      .client_log = client_log};
   const auto workers = participants_of(where, apart_setup, clock, e);
   if (injector && workers) injector->bind(workers->control());
 
@@ -291,10 +300,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .topology = where.topology};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   set_up_verdicts(where, s);
+  resource.attach(s, url);
   s.client_log = client_log;
-  s.keys = run_names.keys;
-  s.needs_rows = needs_rows;
-  s.trace = trace;
+  std::tie(s.keys, s.needs_rows, s.trace) = std::tie(run_names.keys, needs_rows, trace);
   if (client) watch_client(*client, s);
   probe_memory own_probes;
   s.probe = &(e.probes != nullptr ? *e.probes : own_probes).record_of(s, options, where);

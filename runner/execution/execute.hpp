@@ -49,6 +49,7 @@ struct run_request {
   probe_memory* probes = nullptr;
   proxy_check check_proxy_is_used = nullptr;  // for a client on a tcp:// target; or null
   machine* host = &this_machine();
+  const resolved_target* resource = nullptr;  // the servers of resource_target_of(), if any
 };
 
 struct executed {

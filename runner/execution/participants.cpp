@@ -5,6 +5,7 @@
 #include "harness/participants/participant.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/execution/resource.hpp"
 
 namespace lockmark::cli {
 
@@ -25,9 +26,12 @@ int be_participant(const catalogue& known) {
   return run::be_participant([&known](run::assignment a) {
     const lock_kind& lock = known.lock_for(a.job);
     std::function<void()> check = take_code_check(a);
-    return run::equipment{lock, known.workload(a.workload),
-                          lock.make({a.target, names_of(a.job, a.run_id), a.options, a.client_log}),
-                          std::move(check)};
+    const auto second = a.options.extract(run::resource_option);
+    return run::equipment{
+        lock, known.workload(a.workload),
+        lock.make({a.target, names_of(a.job, a.run_id), a.options, a.client_log, stock_of(a.job)}),
+        std::move(check),
+        make_resource(a.job, lock, second ? second.mapped() : a.target, a.run_id)};
   });
 }
 

@@ -59,7 +59,11 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
 
 catalogue::catalogue(std::vector<lock_kind> extra_locks)
     : locks_(std::move(extra_locks)), workloads_(workloads::all()) {
-  for (const backend& b : backends::all) std::ranges::move(b.locks(), std::back_inserter(locks_));
+  for (const backend& b : backends::all) {
+    std::ranges::move(b.locks(), std::back_inserter(locks_));
+    if (b.lockless_strategies != nullptr)
+      std::ranges::move(b.lockless_strategies(), std::back_inserter(locks_));
+  }
   for (const auto& kinds :
        {exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {
     locks_.insert(locks_.end(), kinds.begin(), kinds.end());
@@ -74,7 +78,7 @@ void catalogue::add_versions() {
     if (!kind.readers.empty()) {
       with_readers_.emplace(kind.name, with_readers(kind, find(locks_, "lock", kind.readers)));
     }
-    if (kind.name.starts_with(faulty_prefix)) continue;
+    if (kind.name.starts_with(faulty_prefix) || kind.rows == row_place::only_rows) continue;
     const std::string& name =
         faulty_names_.emplace_back(fmt::format("{}{}", faulty_prefix, kind.name));
     faulty_.push_back(faulty::version_of(kind, name));

@@ -87,6 +87,7 @@ std::vector<fault_subject> fault_subjects(const catalogue& known, const fault_re
   std::vector<fault_subject> all;
   for (const lock_kind& lock : known.locks()) {
     const std::string name(lock.name);
+    if (lock.rows == row_place::only_rows) continue;
     if (is_named(lock, wanted)) all.push_back({name, &lock, {"lock=" + name}});
   }
   for (const chosen_client& client : read_clients(wanted.clients)) {

@@ -12,6 +12,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/config/target.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"

@@ -10,6 +10,7 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/servers/any_server.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/report/outcome_tables.hpp"
@@ -108,9 +109,12 @@ void gate_bench::start(used_side& side) {
   (&side == &candidate_ ? outcome_.candidate : outcome_.baseline) =
       side_text(side.what, planned_name(side.job.job), *side.where);
   if (plan_.in_process) return;
+  std::vector<std::string> environment = settings_environment(*side.where);
+  if (const resolved_target* const rows = runner_.resource_for(side.job.job, *side.where))
+    environment.push_back(fmt::format("{}={}", resource_variable, rows->url));
   side.process = std::make_unique<side_process>(
       gate_run_request{side.what, plan_.job_argument, side.where->url, runner_.folder().path(),
-                       plan_.agents, settings_environment(*side.where)});
+                       plan_.agents, std::move(environment)});
   // Stages, traces and bursts begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }

@@ -49,6 +49,12 @@ constexpr std::array metrics_by_operation{"acquire_p50", "acquire_p99", "success
 constexpr std::string_view takeover_name = "recovery";
 constexpr double tolerated_of_takeover = 0.10;
 
+// For a job that writes.
+std::vector<metric> metrics_of_writes() {
+  return {{.name = "operation_p50", .tolerated = report::known_figure("p50").gate.tolerated},
+          {.name = "operation_p99", .tolerated = report::known_figure("p99").gate.tolerated}};
+}
+
 // The run as a metric sees it.
 report::recorded_run scoped(std::string_view metric, const report::recorded_run& run) {
   const std::string_view operation = operation_in(metric);
@@ -187,6 +193,9 @@ std::string_view operation_in(std::string_view metric) {
 std::optional<metric> metric_named(std::string_view name) {
   if (name == takeover_name)
     return metric{.name = std::string(name), .tolerated = tolerated_of_takeover};
+  for (const metric& m : metrics_of_writes()) {
+    if (m.name == name) return m;
+  }
   const std::string_view operation = operation_in(name);
   const std::string_view bare = name.substr(operation.empty() ? 0 : operation.size() + 1);
   if (!operation.empty() && std::ranges::count(metrics_by_operation, bare) == 0)
@@ -203,6 +212,7 @@ std::optional<metric> metric_named(std::string_view name) {
 std::vector<metric> metrics_of(const config::job& job, bool counts_are_exact) {
   if (job.is_standby()) return {*metric_named(takeover_name)};
   std::vector<metric> all = known_metrics(counts_are_exact);
+  if (job.writes()) std::ranges::move(metrics_of_writes(), std::back_inserter(all));
   if (job.operations.empty()) return all;
   for (const config::operation& o : config::operations_of(job)) {
     for (const char* name : metrics_by_operation) all.push_back(*metric_named(o.name + "." + name));
@@ -216,7 +226,8 @@ std::string_view typical_name(std::string_view metric) {
 }
 
 const report::figure& figure_of(std::string_view metric) {
-  if (metric == takeover_name) return report::known_figure(takeover_name);
+  if (metric == takeover_name || std::ranges::count(metrics_of_writes(), metric, &metric::name) > 0)
+    return report::known_figure(metric);
   metric.remove_prefix(metric.find('.') + 1);
   return *std::ranges::find(report::figures(), typical_name(metric),
                             [](const report::figure& f) { return f.gate.name; });
