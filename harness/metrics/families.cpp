@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "harness/config/operations.hpp"
 #include "harness/metrics/family_builder.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/result/build_info.hpp"
@@ -114,6 +115,35 @@ void add_attempts(family_builder& p, const moment& m) {
   p.counter("lockmark_renewals_late_total",
             "Renewals made when the lease may already have expired.");
   p.add({}, counts[counter::renewals_late]);
+}
+
+// These families exist only for jobs that write, mix operations or can deadlock.
+void add_special_attempts(family_builder& p, const moment& m) {
+  const config::job& job = m.known.job;
+  if (job.writes()) {
+    run::write_totals writes = m.totals.writes;
+    p.counter("lockmark_writes_total", "Granted attempts by the outcome of their write.");
+    for (std::size_t i = 0; i < run::write_ending_names.size(); ++i)
+      p.add({{"outcome", std::string(run::write_ending_names.at(i))}}, writes.endings.counts.at(i));
+    p.histogram("lockmark_write_duration_seconds",
+                "Time from the scheduled start of a successful attempt until it has committed and "
+                "released.");
+    p.add({}, writes.operation_times());
+  }
+  if (job.has_steps()) {
+    p.counter("lockmark_deadlocks_total", "Deadlocks that lockmark saw or the server broke.");
+    p.add({}, std::max<std::uint64_t>(m.found.deadlocks.cycles, m.totals.deadlock_victims));
+  }
+  if (job.operations.empty()) return;
+  p.counter("lockmark_operation_attempts_total", "Attempts of each operation of a mixed job.");
+  std::size_t n = 0;
+  for (const config::operation& o : config::operations_of(job)) {
+    const run::tally counts =
+        n < m.totals.operations.size() ? m.totals.operations[n++].counts : run::tally{};
+    p.add({{"operation", o.name}, {"outcome", "granted"}}, counts[counter::granted]);
+    p.add({{"operation", o.name}, {"outcome", "not_granted"}},
+          counts.due() - counts[counter::granted]);
+  }
 }
 
 void add_safety(family_builder& p, const moment& m) {
@@ -275,6 +305,7 @@ families of_moment(const moment& m) {
   add_durations(p, m);
   add_waits(p, m);
   add_attempts(p, m);
+  add_special_attempts(p, m);
   add_safety(p, m);
   add_traffic(p, m);
   add_server(p, m.server);

@@ -145,6 +145,13 @@ void command_results::add_rows_to(family_builder& out) const {
       if (std::ranges::none_of(row->repeats, has_value)) continue;
       out.add({{"figure", std::string(f.name)}}, exported_value(f, row->values[f.name]));
     }
+    out.gauge("lockmark_row_operation_figure",
+              "Results of each operation of a mixed job, from the row's median run.");
+    for (const report::operation_row& o : row->values.operations) {
+      for (const auto& [name, value] : o.readings())
+        out.add({{"operation", o.name}, {"figure", name}},
+                exported_value(report::known_figure(name), value));
+    }
   }
 }
 

@@ -112,7 +112,7 @@ double best_on_quiet_host(const figure& f, const reading& value, const json& con
   const std::optional<double> best_ns = time_at(best, quantile_of(f));
   const auto all_ns =
       time_at(look(content, {"quantiles", "response", "quantiles"}), quantile_of(f));
-  if (!best_ns) return alone_ns;
+  if (!best_ns || f.path.starts_with("/writes/")) return alone_ns;
   if (!all_ns) return std::min(seen, *best_ns);
   return std::max(alone_ns, seen * std::min(1.0, *best_ns / std::max(1.0, *all_ns)));
 }

@@ -14,7 +14,7 @@ constexpr double least_plausible_peak = 0.9;
 
 void share_exclusion(const row& from, row& to) {
   using verdicts::lock_state;
-  if (lock_state_of(to.obligations) != lock_state::not_tested) return;
+  if (to.writes() || lock_state_of(to.obligations) != lock_state::not_tested) return;
   if (lock_state_of(from.obligations) != lock_state::held || from.untested) return;
   to.obligations.add(from.obligations.only({verdicts::kind::exclusion}));
 }
@@ -57,7 +57,7 @@ void review_noise(row& r, const std::vector<row>& rows, bool is_overview) {
   const bool matters =
       (shows(peak_scenario) && gain("tps") > noise::reserved_tps_gain) ||
       ((shows(latency_scenario) || shows_tail) && gain("p50") > noise::reserved_median_gain) ||
-      (shows_tail && noise_may_hide_winner(r, known_figure("p99"), rows));
+      (shows_tail && noise_may_hide_winner(r, known_figure(r.latency_metric("p99")), rows));
   if (matters) {
     return r.obligations.refute(
         kind::full_speed,

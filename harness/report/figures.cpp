@@ -104,6 +104,15 @@ reading recovery(const json& content) {
   return {blocked_ns, true};
 }
 
+// A server may break a deadlock before the checker sees its cycle.
+reading deadlock_count(const json& content) {
+  if (!content.contains("deadlocks")) return {};
+  const json& found = content.at("deadlocks");
+  if (found.is_null()) return {0};
+  return {static_cast<double>(
+      std::max(whole_count(found.at("cycles")), whole_count(found.at("aborted_attempts"))))};
+}
+
 constexpr std::array registry{
     figure{.name = "success_rate",
            .words = "success rate",
@@ -369,6 +378,77 @@ constexpr std::array registry{
            .path = "/server/items_per_grant",
            .younger = true,
            .column = {"data left", "残留数据", "", 4, true}},
+    figure{.name = "operation_p50",
+           .words = "p50 latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/writes/operation/quantiles",
+           .q = 0.5,
+           .younger = true,
+           .column = {"operation p50", "整个操作 p50", "", 13, true},
+           .csv = "operation_p50_ns",
+           .json = "/operation_ns/p50"},
+    figure{.name = "operation_p99",
+           .words = "p99 latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/writes/operation/quantiles",
+           .q = 0.99,
+           .younger = true,
+           .column = {"operation p99", "整个操作 p99", "", 13, true},
+           .csv = "operation_p99_ns",
+           .json = "/operation_ns/p99"},
+    figure{.name = "retries",
+           .words = "retries per attempt",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/writes/retries_per_attempt",
+           .younger = true,
+           .column = {"retries", "重试次数", "", 13, true},
+           .csv = "retries",
+           .json = "/retries"},
+    figure{.name = "lost_updates",
+           .words = "lost updates",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/lost_updates",
+           .younger = true,
+           .column = {"lost updates", "丢失更新", "", always_shown, true},
+           .csv = "lost_updates",
+           .json = "/lost_updates"},
+    figure{.name = "oversold",
+           .words = "items oversold",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/oversold",
+           .younger = true,
+           .column = {"oversold", "超卖", "", always_shown, true},
+           .csv = "oversold",
+           .json = "/oversold"},
+    figure{.name = "sold_out",
+           .words = "attempts that found their row sold out",
+           .in = unit::count,
+           .path = "/writes/counts/sold_out",
+           .younger = true,
+           .csv = "sold_out",
+           .json = "/sold_out"},
+    figure{.name = "rejected_writes",
+           .words = "writes that the row or the server rejected",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/counts/rejected",
+           .younger = true,
+           .csv = "rejected_writes",
+           .json = "/rejected_writes"},
+    figure{.name = "deadlocks",
+           .words = "deadlocks",
+           .in = unit::count,
+           .is = better::less,
+           .younger = true,
+           .computed = deadlock_count,
+           .csv = "deadlocks",
+           .json = "/deadlocks"},
+
 };
 
 std::string folded_name(std::string_view name) {

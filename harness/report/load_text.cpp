@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/run_numbers.hpp"
@@ -91,6 +93,40 @@ json operation_data(const operation_row& o) {
   return data;
 }
 
+json writes_text(const json& writes) {
+  if (!writes.is_object()) return {};
+  std::vector<std::string> parts;
+  for (const auto& [name, n] : writes.at("counts").items()) {
+    if (n == 0 && name != "committed") continue;
+    std::ranges::replace(parts.emplace_back(shown(n) + " " + name), '_', ' ');
+  }
+  std::string text = joined(parts);
+  if (const json& lost = writes.at("lost_updates"); !lost.is_null()) {
+    text += fmt::format("; lost {} of {} row updates", shown(lost),
+                        std::max(count_of(writes.at("stored_updates")),
+                                 count_of(writes.at("acknowledged_updates"))));
+    if (writes.at("stock").is_null()) text += " (with any warm-up)";
+  }
+  if (!writes.at("oversold").is_null()) text += ", " + shown(writes.at("oversold")) + " oversold";
+  return text;
+}
+
+json operation_text(const json& content) {
+  if (look(content, {"writes"}).is_null()) return {};
+  std::vector<std::string> parts;
+  for (const char* name : {"p50", "p99"}) {
+    const figure& f = known_figure(fmt::format("operation_{}", name));
+    const bool is_bound =
+        !look(content, {"verdict", "bound"}).is_null() && affected_metrics_of(content).includes(f);
+    parts.push_back(fmt::format("{} {}", name, cell_text(f, read_figure(f, content), is_bound)));
+  }
+  if (const json& ns = look(content, {"writes", "write_p50_ns"}); !ns.is_null())
+    parts.push_back("write p50 " + shown_time(ns));
+  if (const double each = real_of(look(content, {"writes", "retries_per_attempt"})); each > 0)
+    parts.push_back(fmt::format("{:.2f} retries each", each));
+  return joined(parts);
+}
+
 json burst_text(const json& burst) {
   if (!burst.is_object()) return {};
   const json& rate = burst.at("per_s");
@@ -112,6 +148,8 @@ json load_data(const json& content) {
             {"stage_lines", json::array()},
             {"operation_lines", json::array()},
             {"burst_text", burst_text(optional_field(content, "/burst"))},
+            {"writes_text", writes_text(look(content, {"writes"}))},
+            {"operation_text", operation_text(content)},
             {"takeover_text", optional_field(content, "/standby/text")},
             {"deadlock_text", optional_field(content, "/deadlocks/text")},
             {"pool_wait", nullptr}};

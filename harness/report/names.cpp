@@ -79,6 +79,8 @@ std::string options_in(const json& content, const std::string& label) {
     if (!label.empty() && (name == "client" || name == "command")) continue;
     all.push_back(fmt::format("{}={}", name, value.get<std::string>()));
   }
+  if (const std::string mode = shown(look(content, {"writes", "mode"}), "locked"); mode != "locked")
+    all.push_back(mode);
   return all.empty() ? "" : fmt::format(" [{}]", joined(all));
 }
 

@@ -110,7 +110,7 @@ void merge_progress_and_errors(row& into, const std::vector<row>& repeats) {
 // The figure by which rows are compared, and how good it is: the less, the better.
 const figure& ranked_by(const row& r) {
   if (r["recovery"].value) return known_figure("recovery");
-  return known_figure(r.at_rate ? "p99" : "tps");
+  return known_figure(r.at_rate ? r.latency_metric("p99") : "tps");
 }
 
 double slowness(const row& r, double value) {
@@ -155,7 +155,7 @@ row merged(std::vector<row> repeats) {
   }
   merge_progress_and_errors(one, every_run);
   // A violation stands even if the run's measurements do not.
-  for (const char* name : {"violations", "errors"}) {
+  for (const char* name : {"violations", "errors", "lost_updates", "oversold"}) {
     merge_figure(one, every_run, static_cast<std::size_t>(&known_figure(name) - figures().data()));
   }
   one.only_stale_tokens = std::ranges::any_of(every_run, &row::only_stale_tokens) &&
@@ -177,7 +177,7 @@ row merged(std::vector<row> repeats) {
 namespace {
 
 bool goes_last(const row& r) {
-  return r.failed() || r.is_of_broken_lock;
+  return r.failed() || r.is_of_broken_lock || r.is_control;
 }
 
 // A lock that refused most attempts ranks behind those that waited, whatever its TPS.

@@ -105,10 +105,12 @@ std::string topology_of(const json& run) {
   return rtt_ns == 0 ? name : fmt::format("{} +{}", name, duration_text(rtt_ns));
 }
 
-// Of the run's server, or of each of several.
+// Of the run's server, or of each of several. If the job writes, that of its rows.
 std::string durability_of(const json& content) {
   std::vector<std::string> all;
-  for (const auto& [name, value] : content.at("provenance").at("server").items()) {
+  const json& of_rows = look(content, {"writes", "server"});
+  const json& facts = of_rows.is_null() ? content.at("provenance").at("server") : of_rows;
+  for (const auto& [name, value] : facts.items()) {
     if (!name.starts_with("server.") || !name.ends_with(".durability")) continue;
     const std::string its = value;
     if (std::ranges::find(all, its) == all.end()) all.push_back(its);
@@ -156,6 +158,16 @@ utilization utilization_of(const json& content) {
       .client_queues = share("key_wait_share") + share("pool_wait_share")};
 }
 
+void read_writes(const json& writes, row& r) {
+  if (writes.is_null()) return;
+  r.write_mode = writes.at("mode");
+  r.is_control = writes.at("control");
+  const std::string target = writes.at("target");
+  const std::string version = writes.at("server").value("server.version", "");
+  r.database = writes.at("server").value("server.flavour", target.substr(0, target.find(':'))) +
+               " " + version.substr(0, version.find_first_of("- "));
+}
+
 row read_row(const json& content) {
   const json& run = content.at("run");
   const json& verdict = content.at("verdict");
@@ -170,6 +182,7 @@ row read_row(const json& content) {
   r.clients = whole_count(run.at("instances")) * whole_count(run.at("clients_per_instance"));
   r.has_one_client_per_instance = run.at("clients_per_instance") == 1;
   r.busy = utilization_of(content);
+  read_writes(look(content, {"writes"}), r);
   r.safety_class = verdict.at("safety_class");
   r.durability = durability_of(content);
   r.at_rate = run.at("loop") != "closed";

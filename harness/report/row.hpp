@@ -33,6 +33,15 @@ struct operation_row {
   std::string name;
   reading samples, success_rate, tps, p50, p99;
   reading granted_p50{};
+
+  // By the names of their metrics, for the exports.
+  std::vector<std::pair<const char*, reading>> readings() const {
+    return {{"success_rate", success_rate},
+            {"tps", tps},
+            {"samples", samples},
+            {"p50", p50},
+            {"p99", p99}};
+  }
 };
 
 // How busy the parts of the system were. Each is a share, and 0 if it is unknown.
@@ -70,6 +79,10 @@ struct row {
   std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
   std::string connections;   // empty if no mode applies
   std::string reimplements;  // "Redisson" if the lock imitates that library; row_of leaves it empty
+  // Empty unless the job writes.
+  std::string write_mode;
+  std::string database;  // the product and version that had the rows
+  bool is_control = false;
   std::uint64_t clients = 0;
   bool has_one_client_per_instance = false;
   // Unset if unknown; row_of leaves them unset.
@@ -125,7 +138,16 @@ struct row {
   }
   // The adapter protocol has no safety class, so that of the user's own client is only a default.
   bool declares_safety() const { return !is_own_client(); }
-  std::string shown_safety() const { return declares_safety() ? safety_class : "undeclared"; }
+  std::string shown_safety() const {
+    if (is_control) return "control";
+    return declares_safety() ? safety_class : "undeclared";
+  }
+  bool writes() const { return !write_mode.empty(); }
+  // The metric by which rows are compared: for "p99", that of the whole operation if the job
+  // writes.
+  std::string latency_metric(std::string_view percentile) const {
+    return (writes() ? "operation_" : "") + std::string(percentile);
+  }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;

@@ -164,6 +164,8 @@ class brief_entries {
       entries_.push_back({"grants only", {grants_text(row_, "   ")}});
     }
     if (!histogram.empty()) entries_.push_back({"", {histogram}, tone::plain, when_short::omit});
+    copy("operation");
+    copy_numbers("writes");
     copy_list("operations", row_.operations, badness_of_operation);
     copy_list("stages", look(run_.content, {"stages"}), badness_of_stage);
     copy("wait").may = when_short::omit;

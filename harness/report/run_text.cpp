@@ -18,6 +18,7 @@
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/report/wait_text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 
@@ -40,12 +41,18 @@ std::string exclusion_text(const json& content, const row& r, bool is_brief = fa
   if (r["violations"].value.value_or(0) > 0) {
     const std::string violations = verdict.at("violations").dump();
     const std::optional<message> cause = cluster_cause(content);
+    if (const json& lost = look(content, {"writes", "message"});
+        !lost.is_null() && content.at("safety").at("lost_updates") != 0) {
+      return "NOT HELD: " + text_of(verdicts::saved_message(lost)) +
+             (cause ? "; " + text_of(*cause) : "");
+    }
     return fmt::format("NOT HELD: {} violation{}{}{}", violations, violations == "1" ? "" : "s",
                        r.only_stale_tokens ? " of fencing token order" : "",
                        cause ? "; " + text_of(*cause) : "");
   }
   if (r.untested) {
     const bool was_probed =
+        !r.is_control && look(verdict, {"probe", "state"}) == "passed" &&
         std::ranges::any_of(r.obligations.all(), &verdicts::obligation::is_note);
     return text_of(*r.untested) + (was_probed ? "; the lock probe passed" : "");
   }
@@ -151,6 +158,11 @@ std::string rate_text_of(const json& content, const row& r) {
   const figure& tps = known_figure("tps");
   const reading& grants = r[tps.name];
   if (!grants.value) return "-";
+  if (r.writes()) {
+    return fmt::format("{} commits/s over {:.2f} s{}", with_plain_numbers(r.cell(tps.name)),
+                       real_of(look(content, {"writes", "selling_s"})),
+                       r["sold_out"].value > 0 ? ", until the last sale" : "");
+  }
   return fmt::format("{} grants/s over {:.2f} s", with_plain_numbers(r.cell(tps.name)),
                      content.at("run").at("window_s").get<double>());
 }

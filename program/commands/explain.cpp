@@ -186,6 +186,14 @@ std::string explained(const named_job& named, const std::string& idea) {
     text += fmt::format("keys     {}\n", keys_of(j, o));
     text += fmt::format("attempt  {}.\n", attempt_of(j, o));
   }
+  if (j.writes()) {
+    text += fmt::format(
+        "write    Each holder reads a database row, updates it and commits ({}). The stock is "
+        "{}.\n",
+        config::text_form<config::write_mode>::print(j.write),
+        j.stock == 0 ? "unlimited" : fmt::format("{} for each key", j.stock));
+  }
+  if (j.max_retries) text += fmt::format("retries  At most {} for each key.\n", *j.max_retries);
   for (const std::string& fault : faults_of(j)) text += fmt::format("fault    {}\n", fault);
   if (j.is_standby())
     text += "standby  The hold outlasts the run, which measures the time to take over.\n";

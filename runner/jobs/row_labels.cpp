@@ -12,10 +12,10 @@ report::row with_backend_labels(report::row r) {
   // Only a built-in lock is known to write in its transactions.
   const bool syncs_commits = r.durability == "each commit";
   const bool inserts_rows = options_text(r).find("rows=on_demand") != std::string::npos;
-  if (!r.durability.empty() && !(syncs_commits && r.is_external())) {
-    r.syncs_to_disk =
-        (syncs_commits || r.durability == "each change") &&
-        (inserts_rows || !matches_any(backends::of<&backend::unlogged_locks>(name), r.lock));
+  if (!r.durability.empty() && (r.writes() || !syncs_commits || !r.is_external())) {
+    r.syncs_to_disk = (syncs_commits || r.durability == "each change") &&
+                      (inserts_rows || r.writes() ||
+                       !matches_any(backends::of<&backend::unlogged_locks>(name), r.lock));
   }
   if (name == "exec" || name == "memory" || name == "faulty") {
     r.connections.clear();

@@ -26,7 +26,8 @@ constexpr std::string_view csv_column_order =
     "bound_metrics,connections,reimplementation,sweep,measured,name,client_file,safety_declared,"
     "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
     "limits,granted_p50_ns,granted_p99_ns,late_grants,refused_metrics,clients,pipelined,"
-    "syncs_to_disk";
+    "syncs_to_disk,operation_p50_ns,operation_p99_ns,retries,lost_updates,oversold,sold_out,"
+    "rejected_writes,deadlocks,write,control,database";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {
@@ -70,6 +71,9 @@ record setup_fields(const row& r) {
   fields.emplace_back("clients", r.clients > 0 ? json(r.clients) : json());
   fields.emplace_back("pipelined", r.is_pipelined ? json(*r.is_pipelined) : json());
   fields.emplace_back("syncs_to_disk", r.syncs_to_disk ? json(*r.syncs_to_disk) : json());
+  fields.emplace_back("write", text_or_null(r.write_mode));
+  fields.emplace_back("control", r.is_control);
+  fields.emplace_back("database", text_or_null(r.database));
   return fields;
 }
 
@@ -140,10 +144,24 @@ void add_repeats(json& one, const row& r) {
 }  // namespace
 
 std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_command) {
+  // Each operation of a mixed job adds columns such as "operation.checkout.p99_ns".
+  std::map<std::string, std::map<const row*, json>> operations;
+  for (const row& r : rows) {
+    for (const operation_row& o : r.operations) {
+      for (const auto& [name, value] : o.readings()) {
+        const figure& f = known_figure(name);
+        operations[fmt::format("operation.{}.{}", o.name, f.csv)][&r] = value_json(f, value);
+      }
+    }
+  }
+  const auto all_fields = [&operations](const row& r) {
+    record fields = csv_fields(r);
+    for (auto& [column, values] : operations) fields.emplace_back(column, values[&r]);
+    return fields;
+  };
   std::vector<record> records;
-  records.reserve(rows.size());
-  for (const row& r : rows) records.push_back(csv_fields(r));
-  return csv_document(csv_fields(row{}), std::move(records), of_command, csv_column_order);
+  std::ranges::transform(rows, std::back_inserter(records), all_fields);
+  return csv_document(all_fields(row{}), std::move(records), of_command, csv_column_order);
 }
 
 std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command) {
