@@ -41,7 +41,8 @@ void declare_table_depth(CLI::App& app, table_options& g) {
       ->type_name("KEY=A,B,C")
       ->excludes(full, preset);
   app.add_option("--repeats,--repeat", g.repeats,
-                 "number of runs per row (default: 3, or 5 with --scenarios, or 1 with --preset)")
+                 "number of runs per row (default: 3, or 5 with --scenarios that do not write, or "
+                 "1 with --preset)")
       ->type_name("N")
       ->check(CLI::Range(1, 1000));
 }

@@ -43,7 +43,26 @@ constexpr auto preset_topologies = std::to_array<std::string_view>(
 // A quick table starts these servers only for the locks that need several.
 constexpr std::string_view redlock_topology = "redis-independent";
 
-bool wanted(const table_options& g, const lock_kind& lock) {
+// The entries of backend::stock_locks, if the table chooses the strategies for this job itself.
+std::vector<std::string_view> strategies_for(const table_options& g, const config::job& job,
+                                             std::string_view lock) {
+  if (!job.writes() || !g.locks.empty() || !g.clients.empty() || !g.preset.empty()) return {};
+  return lockmark::split(backends::of<&backend::stock_locks>(lock), ' ');
+}
+
+// The user's choice of resource.write leaves out the locks that cannot have it.
+bool can_write(const config::job& job, const lock_kind& lock) {
+  if (job.has_steps() && lock.has.has(feature::optimistic)) return false;
+  if (job.write == config::write_mode::fenced) return lock.has.has(feature::fencing_token);
+  return job.write == config::write_mode::locked || lock.rows == row_place::second_target;
+}
+
+bool wanted(const table_options& g, const lock_kind& lock, const config::job& job) {
+  if (lock.rows == row_place::only_rows && !job.writes()) return false;
+  if (job.writes() && g.locks.empty() && !can_write(job, lock)) return false;
+  if (const auto usual = strategies_for(g, job, lock.name); !usual.empty() && !g.full) {
+    return job.write == config::write_mode::fenced || std::ranges::count(usual, lock.name) > 0;
+  }
   if (!g.locks.empty()) return matches_any(g.locks, lock.name);
   if (!g.clients.empty()) return false;
   if (!g.preset.empty()) return std::ranges::count(preset_locks, lock.name) > 0;
@@ -64,14 +83,21 @@ bool wanted(const table_options& g, const std::string& topology) {
 
 // One line for each lock and client that runs on this form of target, without a scenario.
 std::vector<table_line> locks_on(const catalogue& known, const table_options& g,
-                                 std::string_view form) {
+                                 const config::job& job, std::string_view form) {
   std::vector<table_line> all;
   for (const lock_kind& lock : known.locks()) {
     const auto selects = [&lock](const chosen_client& c) { return c.name == lock.name.substr(5); };
     const bool is_client = backend_of(lock.name) == "exec" &&
                            (std::ranges::any_of(g.chosen_clients, selects) ||
                             (lock.name == "exec/lock" && !g.chosen_clients.empty()));
-    if (wanted(g, lock) && !is_client) all.push_back({.lock = &lock, .scenario = "", .option = ""});
+    if (wanted(g, lock, job) && !is_client)
+      all.push_back({.lock = &lock, .scenario = "", .option = ""});
+    for (std::string_view variant : strategies_for(g, job, lock.name)) {
+      if (job.write != config::write_mode::locked ||
+          !take_prefix(variant, fmt::format("{}:", lock.name)))
+        continue;
+      all.push_back({.lock = &lock, .scenario = "", .option = "", .write = std::string(variant)});
+    }
   }
   for (const chosen_client& client : g.chosen_clients) {
     all.push_back(
@@ -140,6 +166,7 @@ report::layout table_options::layout() const {
 std::uint64_t table_options::runs_a_row() const {
   if (repeats > 0) return repeats;
   if (!preset.empty()) return 1;
+  if (!database.empty()) return 3;
   return scenarios.empty() || full || !sweep_text.empty() ? 3 : 5;
 }
 
@@ -149,6 +176,7 @@ const job_template& table_options::job(const std::string& scenario) const {
 
 std::string table_line::lock_name() const {
   if (client != nullptr) return client->name;
+  if (!write.empty()) return fmt::format("{} {}", lock->name, write);
   return fmt::format("{}{}{}", lock->name, option.empty() ? "" : " ", option);
 }
 
@@ -171,6 +199,20 @@ named_target named_by_itself(const std::string& text) {
   return {shown, text};
 }
 
+namespace {
+
+// Every strategy writes to the same database, so that they can be compared.
+std::vector<named_target> targets_for_strategies(const std::string& database) {
+  std::vector<named_target> all{named_by_itself(database)};
+  for (const backend& b : backends::all) {
+    if (!b.stock_locks.empty() && !can_store_rows(b.name))
+      all.push_back(named_by_itself(fmt::format("local:{}", b.name)));
+  }
+  return all;
+}
+
+}  // namespace
+
 std::vector<named_target> read_targets(const table_options& g) {
   std::vector<named_target> all;
   if (!g.targets.empty() && !g.targets_file.empty()) {
@@ -185,6 +227,9 @@ std::vector<named_target> read_targets(const table_options& g) {
       if (first->target != all.back().target) name = config::redacted_argument(text);
       if (!wanted(g, name)) warn_of_unused_target(name, "--topologies excludes it");
     }
+  } else if (g.targets_file.empty() && !g.database.empty() && !g.full && g.preset.empty() &&
+             g.topologies.empty() && g.locks.empty() && g.clients.empty()) {
+    return targets_for_strategies(g.database);
   } else if (g.targets_file.empty()) {
     for (const local::topology& t : local::topologies()) {
       all.push_back({t.name, fmt::format("local:{}", t.name)});
@@ -196,6 +241,26 @@ std::vector<named_target> read_targets(const table_options& g) {
   std::erase_if(all, [&](const named_target& t) { return !wanted(g, t.name); });
   if (all.empty()) throw usage_error("--topologies: no target matches");
   return all;
+}
+
+std::string choose_database(const table_options& g) {
+  for (const std::string& scenario : scenarios_of(g)) {
+    const config::job job = user_job(g, scenario);
+    if (!job.writes()) continue;
+    if (!job.resource_target.empty()) return job.resource_target;
+    const std::vector<named_target> targets = read_targets(g);
+    for (const named_target& t : targets) {
+      const std::string form = expected_form(t.target);
+      const auto is_named = [&form](const std::string& lock) {
+        return form.starts_with(backend_of(lock));
+      };
+      const bool is_chosen = !g.targets.empty() || !g.targets_file.empty() ||
+                             !g.topologies.empty() || std::ranges::any_of(g.locks, is_named);
+      if (is_chosen && can_store_rows(form)) return t.target;
+    }
+    return std::ranges::all_of(targets, &named_target::is_local) ? local_resource() : "";
+  }
+  return "";
 }
 
 std::vector<std::string> scenarios_of(const table_options& g) {
@@ -224,7 +289,7 @@ std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
   std::vector<table_line> lines;
   for (const std::string& scenario : scenarios_of(g)) {
     const config::job& job = g.job(scenario).draft();
-    for (table_line line : locks_on(known, g, form)) {
+    for (table_line line : locks_on(known, g, user_job(g, scenario), form)) {
       const lock_kind& lock = *line.lock;
       line.scenario = scenario;
       // An adapter's handshake decides whether it has a read lock.
@@ -308,7 +373,13 @@ config::job job_of(const table_options& g, const table_line& l, std::string_view
   add(defaults_of(g, l, form, per_s));
   add(more_defaults);
   if (l.point != nullptr) changes.overrides = l.point->settings;
-  return g.job(l.scenario).resolve(g, changes);
+  if (!l.write.empty()) changes.overrides.push_back("resource.write=" + l.write);
+  config::job job = g.job(l.scenario).resolve(g, changes);
+  // The user has not asked whether this mistake is safe. The table only shows its effect.
+  if (!l.write.empty() && job.write == config::write_mode::early_release) job.is_control = true;
+  if (job.writes() && job.resource_target.empty() && !can_store_rows(form))
+    job.resource_target = g.database;
+  return job;
 }
 
 }  // namespace lockmark::cli

@@ -29,6 +29,8 @@ struct table_options : command_options {
   std::vector<std::string> scenarios;         // empty: those of the chosen depth
   std::vector<chosen_client> chosen_clients;  // read from `clients`
   std::string targets_file;
+  std::string
+      database;  // the target for the rows of locks that cannot store them; see choose_database()
   std::string language = "en";
   std::string order;
   bool again = false;  // with `resume`: also the runs that the hypervisor disturbed
@@ -59,6 +61,7 @@ struct table_line {
   double load = 0;
   const sweep_point* point = nullptr;     // null without --sweep
   const chosen_client* client = nullptr;  // null for a lock that --client did not select
+  std::string write{};  // resource.write of a variant that the table adds; or empty
 
   // "uncontended_60"; "holder_killed" of faults/holder_killed
   std::string title() const;
@@ -68,6 +71,10 @@ struct table_line {
 
 // Throws usage_error if there are none, or a target cannot be read.
 std::vector<named_target> read_targets(const table_options& g);
+// The job's resource.target, or else the first target that can store rows, or else a local one if
+// all targets are local. Empty if no scenario writes.
+std::string choose_database(const table_options& g);
+
 std::vector<std::string> scenarios_of(const table_options& g);
 
 // A scenario with the user's options, but without those of a row.

@@ -25,6 +25,7 @@ namespace {
 
 // A sweep over an option shows no other options, but two versions of a client must stay apart.
 std::string implementation_of(const table_line& l) {
+  if (!l.write.empty()) return fmt::format("{} [{}]", l.lock->algorithm, l.write);
   constexpr std::string_view version = "options.version=";
   const auto sets_version = [&](const std::string& s) { return s.starts_with(version); };
   const bool has_version = l.client != nullptr && l.point != nullptr &&
@@ -55,8 +56,8 @@ void complete_options(table_options& g) {
   if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
     throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
   }
-  if (g.sweep_text.empty()) return;
-  g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
+  if (!g.sweep_text.empty()) g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
+  g.database = choose_database(g);
 }
 
 bool can_be_paused(const context& c, const std::string& lock) {
@@ -77,7 +78,7 @@ std::string next_command(const context& c, const std::vector<report::row>& rows,
     return fmt::format("{} report {}", own_name(c), shell_word((out / failed->run).string()));
   }
   const report::row* const best = report::best_of(rows);
-  if (best == nullptr || !can_be_paused(c, best->lock)) return "";
+  if (best == nullptr || best->writes() || !can_be_paused(c, best->lock)) return "";
   return fmt::format("{} faults holder_paused --locks '{}'", own_name(c), best->lock);
 }
 

@@ -62,6 +62,7 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
     add("work", "load_work", {config::text_form<work_pool>::print(job.work)});
   if (clients > 1 && job.operations.empty())
     add("wait", "load_wait", {config::print_duration(job.wait)});
+  if (job.stock > 0) add("resource.stock", "load_stock", {with_separators(job.stock)});
   if (job.max_retries) add("max_retries", "load_max_retries", {with_separators(*job.max_retries)});
   if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
   if (!job.faults.empty()) add("faults", "load_faults", {});
@@ -144,7 +145,8 @@ report::row table_record::merged(const recorded_row& of) const {
     r.sweep = sweep_key + "=" + of.sweep_value;
     // The values of a sweep form one line, even if they add a delay or change an option.
     r.topology = of.target;
-    if (sweep_key.starts_with("options.")) r.implementation = of.implementation;
+    if (sweep_key.starts_with("options.") || sweep_key == "resource.write")
+      r.implementation = of.implementation;
   }
   if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
     r.reasons.push_back({"table_few_samples", {with_separators(preset_samples)}});

@@ -13,7 +13,10 @@ namespace {
 class sweep_layout {
  public:
   sweep_layout(const comparison& c, layout_parts& to)
-      : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to) {}
+      : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to) {
+    for (const row& r : c.rows) rows_.push_back(&r);
+    tail_ = latency_metric(rows_, "p99");
+  }
 
   void add() {
     to_.title = text_of({"table_sweep_title", {sweep_.sweep_key}}, to_.in);
@@ -25,6 +28,7 @@ class sweep_layout {
     found_.add_notes(to_);
     add_sweep_verdicts(sweep_, found_, to_);
     const std::size_t verdict_answers = to_.answers.size();
+    if (all_write(rows_)) add_changes_of_winner();
     add_best_at(0);
     if (sweep_.sweep_values.size() > 1) add_best_at(sweep_.sweep_values.size() - 1);
     // Which values pass matters more than which lock is fastest.
@@ -35,7 +39,7 @@ class sweep_layout {
  private:
   void add_metrics() {
     add_metric("tps", "TPS");
-    add_metric("p99", "p99 latency");
+    add_metric(tail_, "p99 latency");
     const auto has_failed_attempts = [](const row& r) {
       return r["success_rate"].value.value_or(1) < 1;
     };
@@ -43,9 +47,11 @@ class sweep_layout {
       add_metric("success_rate", "success rate");
     const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
     if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "recovery");
-    row_refs rows;
-    for (const row& r : sweep_.rows) rows.push_back(&r);
-    for (const std::string_view cost : notable_costs(rows))
+    if (all_write(rows_)) {
+      add_metric("retries", "retries");
+      add_metric("lost_updates", "lost updates");
+    }
+    for (const std::string_view cost : notable_costs(rows_))
       add_metric(cost, known_figure(cost).words);
     to_.charts.push_back(throughput_versus_latency());
   }
@@ -131,25 +137,61 @@ class sweep_layout {
     for (const row_refs& lock : locks_) {
       chart.series.push_back(found_.series(*lock.front()));
       for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
-        add_throughput_point(row_at(lock, i), row_at(lock, i), "p99", chart.series.back());
+        add_throughput_point(row_at(lock, i), row_at(lock, i), tail_, chart.series.back());
       }
     }
     return chart;
   }
 
-  void add_best_at(std::size_t value) {
+  row_refs rows_at(std::size_t value) const {
     row_refs rows;
     for (const row_refs& lock : locks_) {
       if (const row* r = row_at(lock, value)) rows.push_back(r);
     }
-    found_.add_best(rows, "tps", {"table_throughput_at", {setting(value)}}, to_);
-    found_.add_best(rows, "p99", {"table_wait_at", {setting(value)}}, to_);
+    return rows;
+  }
+
+  void add_best_at(std::size_t value) {
+    found_.add_best(rows_at(value), "tps", {"table_throughput_at", {setting(value)}}, to_);
+    found_.add_best(rows_at(value), tail_, {"table_wait_at", {setting(value)}}, to_);
+  }
+
+  // A lock wins at a value if its slowest run beats the fastest run of every other lock.
+  const row* clear_winner_at(std::size_t value) const {
+    const figure& tps = known_figure("tps");
+    const row_refs sorted = found_.contenders(rows_at(value), tps);
+    if (sorted.size() < 2 || sorted[0]->at_rate) return nullptr;
+    const double least = sorted[0]->interval_of(tps).value_or(interval{}).low;
+    const auto is_behind = [&](const row* r) {
+      return r->interval_of(tps).value_or(interval{0, HUGE_VAL}).high *
+                 (r->bound ? r->affected.gain(tps) : 1) <
+             least;
+    };
+    return std::all_of(sorted.begin() + 1, sorted.end(), is_behind) ? sorted[0] : nullptr;
+  }
+
+  void add_changes_of_winner() {
+    const row* last = nullptr;
+    for (std::size_t i = 0; i < sweep_.sweep_values.size() && to_.names_winners; ++i) {
+      const row* const winner = clear_winner_at(i);
+      if (winner == nullptr) continue;
+      if (last != nullptr && found_.name(*last) != found_.name(*winner)) {
+        to_.answers.push_back(
+            sentence_of({"sweep_winner_changes",
+                         {found_.name(*last), found_.name(*winner), last->sweep, winner->sweep}},
+                        to_.in));
+        to_.conclusion.push_back(to_.answers.back());
+      }
+      last = winner;
+    }
   }
 
   const comparison& sweep_;
   layout_parts& to_;
   std::vector<row_refs> locks_;
   findings found_;
+  row_refs rows_;
+  std::string tail_;  // the metric that is shown as p99
 };
 
 }  // namespace

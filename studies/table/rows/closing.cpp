@@ -29,7 +29,7 @@ std::optional<bool> is_fair(const row& r) {
 }
 
 std::optional<double> spread_of(const row& r) {
-  const reading &p50 = r["p50"], &p99 = r["p99"];
+  const reading &p50 = r[r.latency_metric("p50")], &p99 = r[r.latency_metric("p99")];
   if (!p50.value || !p99.value || p50.censored || p99.refused || *p50.value <= 0)
     return std::nullopt;
   return *p99.value / *p50.value;
@@ -58,6 +58,7 @@ std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
   if (r.stuck()) return "closing_stuck";
   if (r.is_unmeasured()) return "closing_unmeasured";
   if (!r.valid) return "closing_invalid";
+  if (r.is_control) return "closing_controls";
   if (r.untested) return "closing_untested";
   if (r.safety_class == "none") return "closing_no_safety";
   if (r.is_bound(known_figure("tps"))) return "closing_bounds";
@@ -85,6 +86,7 @@ constexpr std::array places{
     sentence_place{"closing_uneven", false, true},
     sentence_place{"closing_unknown"},
     sentence_place{"closing_no_safety"},
+    sentence_place{"closing_controls"},
     sentence_place{"closing_bounds"},
     sentence_place{"closing_untested"},
     sentence_place{"closing_violated", true},

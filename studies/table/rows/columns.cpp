@@ -168,6 +168,8 @@ class metrics_layout {
 
   std::vector<std::string> notes() const {
     std::vector<std::string> all{translated(legend, in_)};
+    if (const std::string databases = databases_of(rows_); !databases.empty())
+      all.push_back(text_of({"table_writes_columns", {databases}}, in_));
     for (const auto& [id, mark] : {std::pair{"table_pipelined_rows", &row::is_pipelined},
                                    std::pair{"table_synced_rows", &row::syncs_to_disk}}) {
       std::vector<std::string> marked;
@@ -308,6 +310,22 @@ bool has_several_topologies(const std::vector<row>& rows) {
   return std::ranges::any_of(rows, [&](const row& r) {
     return first_topology.emplace(name_with_options(r), r.topology).first->second != r.topology;
   });
+}
+
+bool all_write(const std::vector<const row*>& rows) {
+  return std::ranges::any_of(rows, &row::writes) &&
+         std::ranges::all_of(rows, [](const row* r) { return r->writes() || r->is_unmeasured(); });
+}
+
+std::string latency_metric(const std::vector<const row*>& rows, std::string_view percentile) {
+  return all_write(rows) ? (*std::ranges::find_if(rows, &row::writes))->latency_metric(percentile)
+                         : std::string(percentile);
+}
+
+std::string databases_of(const std::vector<row>& rows) {
+  std::vector<std::string> all = distinct(rows, &row::database);
+  std::erase(all, "");
+  return joined(all);
 }
 
 }  // namespace lockmark::report

@@ -20,6 +20,13 @@ std::string scenario_text(const row& r, language in);
 // " (165–180)" for a row of several runs, or nothing.
 std::string range_text(const row& r, const figure& f);
 
+// Whether all rows that were measured are of jobs that write. Tables then compare whole operations.
+bool all_write(const std::vector<const row*>& rows);
+// The metric for "p50" or "p99" in a table of these rows.
+std::string latency_metric(const std::vector<const row*>& rows, std::string_view percentile);
+// The products that had the rows of jobs that write; empty if there are none.
+std::string databases_of(const std::vector<row>& rows);
+
 // Whether some lock has rows on several topologies.
 bool has_several_topologies(const std::vector<row>& rows);
 

@@ -156,8 +156,10 @@ std::string findings::name(const row& r) const {
 
 chart_series findings::series(const row& r) const {
   const auto backend = [](const row& of) { return of.lock.substr(0, of.lock.find('/')); };
-  const std::string label =
-      has_failed(r) ? text_of({"table_failed_label", {name(r)}}, in_) : name(r);
+  const std::string label = r.is_control
+                                ? fmt::format("{} ({})", name(r), translated("control", in_))
+                            : has_failed(r) ? text_of({"table_failed_label", {name(r)}}, in_)
+                                            : name(r);
   // With only one backend, colors tell the locks apart instead.
   return {.name = label, .family = distinct(rows_, backend).size() > 1 ? backend(r) : ""};
 }
@@ -204,6 +206,8 @@ sheet_cell findings::exclusion_cell(const row_refs& rows) const {
   }
   const verdicts::verdict v = joint_verdict(rows);
   const verdicts::lock_state lock = lock_state_of(v.obligations());
+  if (rows.front()->is_control && lock == verdicts::lock_state::not_tested)
+    return {translated("control", in_)};
   if (is_running_ && lock == verdicts::lock_state::not_tested) return {translated("pending", in_)};
   return {translated(name_of(lock), in_), tone_of_lock(v)};
 }
@@ -213,7 +217,7 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
   if (std::ranges::all_of(rows, &row::is_unmeasured)) return cell;
   const std::string its_class = translated(rows.front()->shown_safety(), in_);
   if (!is_brief_) {
-    cell.text += ", " + its_class;
+    if (cell.text != its_class) cell.text += ", " + its_class;
     const auto unfinished =
         std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
     if (unfinished != rows.end() && !(*unfinished)->is_unmeasured()) {
@@ -252,7 +256,8 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   // The values of a sweep may differ, and a mark must then hold for all of them.
   const auto needed = rows.front()->sweep.empty() ? 1 : std::ssize(rows);
   const bool pipelines = std::ranges::count(rows, true, &row::is_pipelined) >= needed;
-  const bool syncs = std::ranges::count(rows, true, &row::syncs_to_disk) >= needed;
+  const bool syncs = (!is_brief_ || !all_write(rows)) &&
+                     std::ranges::count(rows, true, &row::syncs_to_disk) >= needed;
   has_pipelined_ = has_pipelined_ || pipelines;
   has_synced_ = has_synced_ || syncs;
   const std::string mode =
@@ -278,6 +283,10 @@ void findings::add_brief_notes(layout_parts& to) const {
 
 void findings::add_notes(layout_parts& to) const {
   std::vector<std::string> modes;
+  if (all_write(rows_where(rows_, [](const row*) { return true; })))
+    to.notes.push_back(sentence_of({"table_writes", {databases_of(rows_)}}, in_));
+  if (std::ranges::any_of(rows_, &row::is_control))
+    modes.push_back(sentence_of({"table_controls", {}}, in_));
   if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
   if (has_synced_) modes.push_back(sentence_of({"table_synced", {}}, in_));
   const auto is_low_peak = [](const row& r) {
@@ -341,7 +350,7 @@ row_refs findings::contenders(const row_refs& rows, const figure& f) const {
   const auto broken =
       distinct(rows_where(rows_, broke_down), [this](const row* r) { return name(*r); });
   std::erase_if(sorted, [&](const row* r) {
-    return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r) ||
+    return !coordinate(r, f.name) || (*r)[f.name].censored || has_failed(*r) || r->is_control ||
            std::ranges::count(broken, name(*r)) > 0;
   });
   // Clients that are refused at once try again at once, which can raise the TPS.
@@ -436,7 +445,8 @@ void findings::add_class_limits(layout_parts& to) const {
 
 void findings::add_unguaranteed(layout_parts& to) const {
   const auto with_caveat = [this](std::string_view id) {
-    return rows_where(rows_, [&](const row* r) { return missing_guarantee(*r) == id; });
+    return rows_where(rows_,
+                      [&](const row* r) { return missing_guarantee(*r) == id && !r->is_control; });
   };
   add_list(with_caveat("table_no_guarantee"), "closing_no_safety", to);
   add_list(with_caveat("table_no_class"), "closing_undeclared", to);
@@ -449,6 +459,7 @@ void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) 
 void findings::add_safety(layout_parts& to) const {
   add_class_limits(to);
   add_unguaranteed(to);
+  add_list(rows_where(rows_, std::mem_fn(&row::is_control)), "closing_controls", to);
   if (failed_.empty() && !tested_.empty() && to.names_winners) {
     to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
   }

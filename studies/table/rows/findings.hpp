@@ -86,14 +86,15 @@ class findings {
   void add_safety(layout_parts& to) const;
   // The same, and puts the locks that failed or have no valid result before the other sentences.
   void add_verdicts(layout_parts& to) const;
+  // The rows that can win, the best first.
+  row_refs contenders(const row_refs& rows, const figure& f) const;
 
  private:
   std::string names(const row_refs& rows) const;
   // The id of the message that says why the lock has no safety guarantee; empty if it has one.
   std::string_view missing_guarantee(const row& r) const;
   void add_unguaranteed(layout_parts& to) const;
-  // The rows that can win, the best first.
-  row_refs contenders(const row_refs& rows, const figure& f) const;
+
   void add_brief_notes(layout_parts& to) const;
   std::string best_text(const row_refs& sorted, const figure& f) const;
 

@@ -28,6 +28,20 @@ constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"succe
                                   main_metric{"p50", 4},      main_metric{"p99", 6},
                                   main_metric{"fairness", 3}, main_metric{"recovery"}};
 
+constexpr std::array write_metrics{
+    main_metric{"tps"},           main_metric{"success_rate", 2}, main_metric{"operation_p50", 1},
+    main_metric{"operation_p99"}, main_metric{"retries"},         main_metric{"recovery"},
+    main_metric{"oversold"}};
+
+// On a screen, the lost updates take the place of the safety class.
+sheet_cell losses_cell(const row* r, const findings& found, language in) {
+  sheet_cell cell = found.safety_cell({r});
+  if (!(*r)["lost_updates"].value) return cell;
+  const bool is_plain = !r->is_control && cell.text == translated(r->shown_safety(), in);
+  cell.text = r->cell("lost_updates") + (is_plain ? "" : " (" + cell.text + ")");
+  return cell;
+}
+
 bool has_metric(const row_refs& rows, std::string_view name) {
   return std::ranges::any_of(rows, [name](const row* r) { return (*r)[name].value.has_value(); });
 }
@@ -41,14 +55,23 @@ void add_fastest(const findings& found, const row_refs& rows, bool names_scenari
   if (has_metric(rows, "recovery")) {
     found.add_winner(rows, "recovery", subject("table_recovery"), to);
   } else if (std::ranges::any_of(rows, &row::at_rate)) {
-    found.add_best(rows, "p99", subject("table_wait"), to);
+    found.add_best(rows, latency_metric(rows, "p99"), subject("table_wait"), to);
   } else {
     found.add_best(rows, "tps", subject("table_throughput"), to);
-    if (!names_scenario) found.add_winner(rows, "p99", subject("table_wait"), to);
+    if (!names_scenario)
+      found.add_winner(rows, latency_metric(rows, "p99"), subject("table_wait"), to);
   }
 }
 
 message held_count(const std::vector<row>& rows) {
+  const auto is_as_expected = [](const row& r) {
+    return r.is_control || (r["lost_updates"].value == 0 && !r.failed());
+  };
+  if (!rows.empty() && std::ranges::all_of(rows, is_as_expected)) {
+    const bool has_loss =
+        std::ranges::any_of(rows, [](const row& r) { return r["lost_updates"].value > 0; });
+    return {has_loss ? "short_controls_lost" : "short_none_lost", {}};
+  }
   const std::vector<row_refs> locks = rows_by_lock(rows);
   const auto held = std::ranges::count_if(locks, [](const row_refs& lock) {
     return lock_state_of(joint_verdict(lock).obligations()) == verdicts::lock_state::held;
@@ -141,14 +164,21 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
   // In a sweep, a cost is often the price of the better latency, so it outlasts p50.
   for (const std::string_view cost : notable_costs(rows))
     metrics.push_back({cost, rows.front()->sweep.empty() ? 1 : 5});
+  const bool joins_losses = to.is_brief && all_write(rows);
+  if (all_write(rows)) metrics.assign(write_metrics.begin(), write_metrics.end());
+  if (!joins_losses) metrics.push_back({"lost_updates"});
   for (const main_metric& metric : metrics) {
     if (!has_metric(rows, metric.name)) continue;
+    std::string_view heading = metric.name;
+    take_prefix(heading, "operation_");  // a note says so
     add_column(
-        {.group = "", .name = metric_heading(metric.name, to.in), .drop_order = metric.drop_order},
+        {.group = "", .name = metric_heading(heading, to.in), .drop_order = metric.drop_order},
         [&](const row* r) { return found.metric_cell(r, metric.name); });
   }
-  add_column({"", translated("safety", to.in), false},
-             [&found](const row* r) { return found.safety_cell({r}); });
+  add_column({"", translated(joins_losses ? "lost updates" : "safety", to.in), false},
+             [&](const row* r) {
+               return joins_losses ? losses_cell(r, found, to.in) : found.safety_cell({r});
+             });
   for (const row* r : rows) {
     to.sources.push_back({r});
     if (!to.is_brief) table.row_headings.push_back(scenario_text(*r, to.in));
@@ -169,7 +199,7 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
       if (scenario_of(r) != scenario) continue;
       its.push_back(&r);
       chart.series.push_back(found.series(r));
-      add_throughput_point(&r, &r, "p99", chart.series.back());
+      add_throughput_point(&r, &r, r.latency_metric("p99"), chart.series.back());
     }
     // The same order gives a lock the same color in every chart.
     std::ranges::stable_sort(chart.series, {}, &chart_series::name);
