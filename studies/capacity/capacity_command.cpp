@@ -32,7 +32,12 @@ void add_notes(capacity::findings& f) {
         "A memory target has no server, so these results measure the load generator, not a lock "
         "service.");
   }
-  if (f.what.optimistic) {
+  if (f.what.locks_rows && !f.writes && !f.wanted_per_s)
+    f.notes.emplace_back(capacity::nothing_written);
+  if (!f.has_queue_model) {
+    f.notes.emplace_back(
+        "The queue model does not cover this job, so the plan has no shards or servers.");
+  } else if (f.what.optimistic) {
     f.notes.push_back(
         "An optimistic lock does not make clients wait, so the hand-off time, throughput limit and "
         "queue model do not apply. A conflict counts as a failed try.");

@@ -23,7 +23,8 @@ struct lock_choice {
 };
 
 // A name that is no pattern may also be a faulty lock or a client with a version.
-std::vector<lock_choice> lock_choices(const catalogue& known, const capacity_options& g) {
+std::vector<lock_choice> lock_choices(const catalogue& known, const capacity_options& g,
+                                      bool writes) {
   std::vector<lock_choice> all;
   const auto add = [&all](const std::string& name) {
     if (std::ranges::count(all, name, &lock_choice::name) > 0) return;
@@ -37,6 +38,7 @@ std::vector<lock_choice> lock_choices(const catalogue& known, const capacity_opt
     }
     check_lock_patterns(known, {pattern});
     for (const lock_kind& lock : known.locks()) {
+      if (lock.is_control || (lock.rows == row_place::only_rows && !writes)) continue;
       if (matches_glob(pattern, lock.name)) add(std::string(lock.name));
     }
   }
@@ -75,7 +77,7 @@ capacity::replayed_trace choose_period(config::job& job) {
 
 std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_options& g) {
   const job_template source = job_or_replay(g.job, g);
-  const std::vector<lock_choice> choices = lock_choices(known, g);
+  const std::vector<lock_choice> choices = lock_choices(known, g, source.resolve(g, {}).writes());
   std::vector<std::string> targets = distinct(g.targets);
   const bool is_own =
       choices.empty() ? is_own_client(source.resolve(g).lock) : has_only_own_clients(g);
@@ -113,6 +115,9 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
 capacity::subject subject_of(const catalogue& known, const resolved_target& where, named_job& job) {
   if (job.job.lock.empty()) job.job.lock = known.usual_lock(where.form, job.job);
   const lock_kind& lock = known.lock(job.job.lock);
+  if (lock.is_control || job.job.is_control)
+    throw usage_error(
+        "a control loses updates, so it has no capacity; compare it with lockmark table");
   capacity::subject what;
   what.lock = lock.name;
   what.topology = where.topology;
@@ -130,6 +135,7 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
                (wait != job.job.options.end() &&
                 (wait->second == "nowait" || wait->second == "skip_locked"));
   what.is_external = backend_of(lock.name) == "exec";
+  what.locks_rows = lock.rows == row_place::own_table && !what.optimistic;
   what.in_memory = where.form == "memory";
   return what;
 }

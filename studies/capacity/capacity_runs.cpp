@@ -84,6 +84,8 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   }
   o.quantiles = stats::estimate_quantiles(r.responses(), r.bootstrap,
                                           capacity::observed_quantiles(objectives), r.job.seed);
+  if (const auto& calls = r.totals.writes.calls)
+    o.write_s = to_seconds(duration{calls->value_at_quantile(0.5)});
   o.hold = r.totals[run::series::hold];
   o.release = r.totals[run::series::release];
   o.renewal = r.totals[run::series::renewal];

@@ -77,7 +77,8 @@ std::string server_fix(const findings& f, const deployment& d) {
   if (d.servers == 1U) return d.shards > 1 ? "One server is then enough." : "";
   if (d.servers) {
     return followed_by(
-        fmt::format("Divide the keys among {} independent servers like this one.", *d.servers),
+        fmt::format("Divide the keys among {} independent servers like this one{}.", *d.servers,
+                    f.writes && !f.what.locks_rows ? ", each with its own database" : ""),
         other.empty() ? "" : "Fewer may do after this change: " + other);
   }
   if (!f.server_search) return other;
@@ -93,6 +94,7 @@ std::string server_fix(const findings& f, const deployment& d) {
 }
 
 std::string fixes(const findings& f, const deployment& d) {
+  if (!f.has_queue_model) return fix_for(f, d.server_cause, d.wanted_per_s);
   return followed_by(key_fix(d), server_fix(f, d));
 }
 
@@ -126,7 +128,10 @@ std::string period_fix(const trace_period& period) {
 std::optional<answer> answer_from_keys(const findings& f, const deployment& d) {
   if (f.what.optimistic) return std::nullopt;  // its clients do not wait for keys
   const auto no_because = [&](const std::string& why, const std::string& fix) {
-    return answer{verdict::no, "key", fmt::format("No server can do this: {}.", why),
+    return answer{verdict::no, "key",
+                  f.write_s > 0 ? fmt::format("The hold includes a write of {}, so {}.",
+                                              seconds_text(f.write_s), why)
+                                : fmt::format("No server can do this: {}.", why),
                   followed_by(fixes(f, d), fix)};
   };
   if (const auto overload = find_overload(f.demand, d.wanted_per_s)) {
@@ -217,7 +222,8 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
     case limit_cause::unknown:
     case limit_cause::server:
       say(d.wanted_per_s > full.starved_gain * limit.high,
-          fmt::format("The server's limit is {}.", at));
+          fmt::format("The {} limit is {}.",
+                      f.has_queue_model && !f.writes ? "server's" : "measured", at));
       break;
   }
   if (cause == limit_cause::server || cause == limit_cause::external_client) {
@@ -237,7 +243,8 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
   const bool was_saturated =
       (full.server_was_saturated && full.limit == run::resource::server) ||
       (full.has_shown(process_test::result::server_limits) && most_clients_queued);
-  if (!was_saturated || d.wanted_per_s < far_too_low * full.starved_gain * full.per_s.value) {
+  if (!was_saturated || !f.has_queue_model ||
+      d.wanted_per_s < far_too_low * full.starved_gain * full.per_s.value) {
     return std::nullopt;
   }
   return answer{verdict::no, "server",
@@ -381,6 +388,8 @@ std::optional<answer> answer_to(const findings& f) {
   }
   answer searched = answer_from_search(f, d);
   if (searched.is == verdict::yes) {
+    if (f.what.locks_rows && !f.writes)
+      searched.reason = followed_by(nothing_written, searched.reason);
     if (f.storage && !f.storage->is_trimmed)
       searched.reason += " But data piles up toward the storage quota.";
     return searched;

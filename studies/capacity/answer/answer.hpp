@@ -24,6 +24,9 @@ struct answer {
 // Nothing without a wanted rate. Valid at any time during a study.
 std::optional<answer> answer_to(const findings& f);
 
+inline constexpr const char* nothing_written =
+    "Nothing was written, and an update can be far slower: add --set resource.write=locked.";
+
 // Why the first search confirmed no rate, and what to do. Nothing if it did, or has not ended.
 std::optional<answer> why_unconfirmed(const findings& f);
 

@@ -193,7 +193,7 @@ plan_line connections_line(const findings& f, const deployment& d) {
 
 // Without contention, plus one command for each further try at the confirmed rate.
 std::optional<plan_line> commands_line(const findings& f, const deployment& d) {
-  if (!f.base || f.base->own_commands <= 0) return std::nullopt;
+  if (!f.base || !f.has_queue_model || f.base->own_commands <= 0) return std::nullopt;
   double fewest_tries = HUGE_VAL;
   double most_tries = 1;
   for (const observation& block : f.search.confirming) {
@@ -257,9 +257,12 @@ std::vector<plan_line> make_plan(const findings& f, const observation& holding,
                                f.wanted_per_s ? "All values below are for this rate."
                                               : "The confirmed rate. Use --want for another.",
                                {},
-                               {{"wanted_per_s", *wanted}}},
-                              shards_line(f, d),
-                              servers_line(f, d)};
+                               {{"wanted_per_s", *wanted}}}};
+  if (f.has_queue_model) {
+    plan.insert(plan.end(), {shards_line(f, d), servers_line(f, d)});
+  } else if (f.search.confirmed_per_s() < *wanted) {
+    return plan;
+  }
   if (auto headroom = headroom_line(f, d)) plan.push_back(std::move(*headroom));
   for (plan_line& line : plan_timeouts(f, d, holding, renewing)) plan.push_back(std::move(line));
   if (f.storage) plan.push_back(storage_line(*f.storage, *wanted));

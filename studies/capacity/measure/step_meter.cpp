@@ -115,6 +115,7 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
   const std::int64_t middle_ns = at_ns + ((measured.end_ns - measured.start_ns) / 2);
   if (middle_ns < from_ns_) return;
   (end_ns < stop_ns_ ? seen_.dropped : left_in_backlog_) += measured.counts[run::counter::dropped];
+  failed_writes_ += static_cast<std::int64_t>(measured.writes.endings.unsuccessful());
   if (middle_ns >= stop_ns_) return;
   tries_ += measured.counts[run::counter::tries];
   answers_ += measured.counts.answered();
@@ -197,13 +198,13 @@ double step_meter::worth_of_tail(double quantile, stretches run) const {
 observation step_meter::observed() const {
   observation o = seen_;
   o.dropped = dropped();
-  const auto never_begun = static_cast<std::int64_t>(o.dropped);
+  const auto unserved = static_cast<std::int64_t>(o.dropped) + failed_writes_;
   for (stretches& run : o.against) {
     run.parts.resize(complete_parts());
-    add_as_late(never_begun, run);
+    add_as_late(unserved, run);
   }
   const stats::attempts all{
-      .granted = responses_, .censored = failed_ + never_begun, .failed = &failures_};
+      .granted = responses_, .censored = failed_ + unserved, .failed = &failures_};
   o.quantiles = stats::estimate_quantiles(all, {}, observed_quantiles(objectives_), 1);
   o.granted_per_s = static_cast<double>(grants_) * 1e9 /
                     static_cast<double>(std::max<std::int64_t>(1, stop_ns_ - from_ns_));

@@ -65,6 +65,7 @@ class step_meter {
   stats::histogram timer_lag_;
   stats::histogram loop_lag_;
   std::int64_t failed_ = 0;
+  std::int64_t failed_writes_ = 0;  // of granted attempts
   stats::failed_times failures_;
   std::uint64_t tries_ = 0;
   std::uint64_t answers_ = 0;                  // in the same intervals as the tries

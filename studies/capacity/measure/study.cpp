@@ -336,7 +336,8 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
     const double closing_s = may_miss ? 0 : closing_time_s(to.probes.front().what);
     search.set_budget(budget_s(search.spent_s(), may_miss) - closing_s);
   };
-  stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
+  stepper steps(search, settings_.objectives, job.longest_wait().count(), on_step,
+                settings_.sample_host);
   steps.on_start([&] { search.set_budget(budget_s(0, true)); });
   steps.on_end([&] { return closing_probes(search, to); });
   const observation whole = run(job, found_.server_search ? "server search" : "search", &steps);
@@ -356,8 +357,8 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
 // One line for each step that passed.
 void study::compare_with_model() {
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
-  if (!keys || found_.what.optimistic || found_.what.holders != 1 || found_.trace ||
-      found_.demand.patience_s == 0 || job_.loop == config::loop_kind::open)
+  if (!keys || !found_.has_queue_model || found_.what.optimistic || found_.what.holders != 1 ||
+      found_.trace || found_.demand.patience_s == 0 || job_.loop == config::loop_kind::open)
     return;
   for (const probed& p : found_.search.probes) {
     if (p.verdict != outcome::passes) continue;
@@ -382,9 +383,7 @@ void study::plan() {
   if (!found_.base) return;
   std::optional<observation> renewing;
   if (found_.what.renewable && found_.search.confirmed_per_s()) {
-    config::job j = calibration_job();
-    j.keys = {config::key_choice::shape::own};
-    j.clients = searched_.clients;
+    config::job j = job_without_contention();
     j.renew = true;
     j.lease = 600ms;
     j.hold = {config::distribution::shape::constant, 1s, {}, 0};

@@ -85,6 +85,7 @@ class study {
 
   observation run(config::job job, const std::string& title, run::pacer* pacer = nullptr);
   config::job calibration_job() const;
+  config::job job_without_contention() const;
   observation run_at_full_load(const config::job& like, std::uint64_t clients);
   observation saturate(config::job& job, client_range range, full_load& to);
   std::optional<process_test> try_more_processes(const config::job& like, observation& full);

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/study.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/model/observed.hpp"
@@ -99,6 +100,23 @@ std::optional<double> rate_limit_of(const observation& lone, const observation& 
   return refuses_load && most < alike * least ? std::optional(most) : std::nullopt;
 }
 
+// Counts this much time for the write as part of every hold.
+void set_write_time(findings& f, double write_s) {
+  const double more_s = write_s - std::exchange(f.write_s, write_s);
+  const auto lengthen = [more_s](key_demand& demand) {
+    const double variance =
+        (demand.hold_second_moment - 1) * demand.mean_hold_s * demand.mean_hold_s;
+    demand.mean_hold_s += more_s;
+    if (demand.mean_hold_s > 0)
+      demand.hold_second_moment = 1 + (variance / (demand.mean_hold_s * demand.mean_hold_s));
+    if (demand.hold_sigma > 0) demand.hold_sigma = std::sqrt(std::log(demand.hold_second_moment));
+    for (key_group& group : demand.groups) group.hold_s += more_s;
+  };
+  lengthen(f.demand);
+  if (f.hottest_period) lengthen(f.hottest_period->demand);
+  if (f.what.locks_rows) f.least_handoff_s = 0;  // the hand-off is the commit
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.limit == run::resource::clients || o.limit == run::resource::server;
 }
@@ -120,8 +138,10 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
   job.keys = with_fewer_keys(like.keys, job.clients_in_all());
   // Without a pause, a releasing client would often take the lock again at once.
   const auto all = static_cast<double>(job.clients_in_all());
-  const double demand = oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) *
-                        lone_per_s_ * (found_.what.holders == 0 ? all : found_.what.holders);
+  const double keys =
+      found_.has_queue_model ? equal_keys(job.keys, job.clients_in_all()).value_or(all) : all;
+  const double demand =
+      oversubscribed * keys * lone_per_s_ * (found_.what.holders == 0 ? all : found_.what.holders);
   const duration pause{std::llround(1e9 * all / demand)};
   if (pause > std::chrono::microseconds{100})
     job.think = {.kind = config::distribution::shape::exponential, .first = pause};
@@ -165,12 +185,18 @@ std::optional<process_test> study::try_more_processes(const config::job& like, o
   return test;
 }
 
-observation study::run_without_contention(const std::string& title) {
+config::job study::job_without_contention() const {
   config::job job = calibration_job();
   job.clients = searched_.clients;
   job.keys = {.kind = config::key_choice::shape::own};
   job.hold = {};
-  return run(job, title);
+  job.operations.clear();
+  job.keys_per_attempt = 1;
+  return job;
+}
+
+observation study::run_without_contention(const std::string& title) {
+  return run(job_without_contention(), title);
 }
 
 // Runs all clients on the job's keys. Adds clients while that raises the throughput, or while
@@ -259,6 +285,7 @@ bool study::measure_basics() {
   }
   const bounds wait = wait_of_granted(alone, lone.wait);
   found_.lone_wait_s = wait.value;
+  if (found_.writes) set_write_time(found_, alone.write_s);
   crowded_ = saturate(job_, {}, found_.search.saturated);
   measure_patience(found_, crowded_, apart_);
   found_.rate_limit_per_s = rate_limit_of(alone, apart_, crowded_);
@@ -266,13 +293,18 @@ bool study::measure_basics() {
     found_.least_handoff_s = least_handoff_s(crowded_, alone, wait.value);
   }
 
+  if (found_.writes) {
+    set_write_time(found_, std::min(alone.write_s, crowded_.write_s));
+    found_.workload = workload_text(searched_, found_);
+  }
   basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);
   b.server_per_s = granted_figure(apart_);
   b.server_run_is_valid = apart_.valid && apart_.limit != run::resource::load_generator;
   b.own_commands = apart_.commands_per_grant;
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
-  if (keys && b.service.value > 0 && !found_.what.optimistic && found_.what.holders == 1) {
+  if (keys && found_.has_queue_model && b.service.value > 0 && !found_.what.optimistic &&
+      found_.what.holders == 1) {
     b.bound_per_s = figure{.value = *keys / b.service.value,
                            .low = *keys / b.service.high,
                            .high = *keys / std::max(1e-9, b.service.low),

@@ -45,11 +45,17 @@ void check_study(const config::job& job, const std::string& name, const settings
     throw usage_error("job {}: a capacity search cannot inject faults; remove them from the job",
                       name);
   }
-  // The queueing model has one key for each request, and one distribution of hold times.
+  if (job.stock > 0)
+    throw usage_error(
+        "resource.stock: a capacity search would sell out; use an unlimited stock (0)");
+  if (s.sweeps && (job.has_steps() || !job.operations.empty())) {
+    throw usage_error(
+        "job {}: this sweep needs one key and one hold time for each request; use lockmark table "
+        "with --sweep",
+        name);
+  }
   for (const auto& [key, is_set] :
-       {std::pair{"operations", !job.operations.empty()},
-        std::pair{"keys_per_attempt", job.keys_per_attempt > 1},
-        std::pair{"work", job.work != work_pool::none}, std::pair{"load.burst", job.burst > 0}}) {
+       {std::pair{"work", job.work != work_pool::none}, std::pair{"load.burst", job.burst > 0}}) {
     if (!is_set) continue;
     throw usage_error(
         "job {}: a capacity search cannot model {}; to test chosen loads instead, use lockmark "
@@ -61,11 +67,11 @@ void check_study(const config::job& job, const std::string& name, const settings
                       : "load.clients=4,16");
   }
   for (const objective& o : s.objectives) {
-    if (o.limit_ns < job.wait.count()) continue;
+    if (o.limit_ns < job.shortest_wait().count()) continue;
     throw usage_error(
         "--slo {}: attempts time out after {}, so this objective cannot be checked; use --set "
         "wait=TIME with a time longer than {}",
-        print_objective(o), config::print_duration(job.wait),
+        print_objective(o), config::print_duration(job.shortest_wait()),
         config::print_duration(duration{o.limit_ns}));
   }
 }
@@ -78,7 +84,7 @@ findings first_findings(subject what, const config::job& job, const settings& s,
   f.wanted_per_s = s.wanted_per_s;
   f.is_required = s.is_required;
   f.pause_s = to_seconds(s.pause);
-  f.wait_s = to_seconds(job.wait);
+  f.wait_s = to_seconds(job.longest_wait());
   f.lone_wait_s = to_seconds(job.rtt + (job.rtt_jitter / 2));
   f.least_handoff_s = to_seconds(job.rtt);
   f.job = config::print_job(config::redacted(job));
@@ -89,6 +95,15 @@ findings first_findings(subject what, const config::job& job, const settings& s,
     f.wanted_per_s = s.wanted_per_s.value_or(trace->rate_per_s);
   } else {
     f.demand = demand_of(job, f.what.holders, s.objectives);
+  }
+  f.writes = job.writes();
+  f.has_queue_model =
+      !job.has_steps() && job.operations.empty() && !(f.writes && f.what.optimistic);
+  if (!f.has_queue_model) {
+    f.demand.groups.clear();
+    f.demand.held_beyond_s.clear();
+    f.demand.longest_hold_s =
+        std::max(f.demand.longest_hold_s, run::load_behind_long_holds(job).hold_s / 2);
   }
   const bool tries_once = f.what.polls && (job.retry.kind == config::retry_policy::shape::none ||
                                            job.max_retries == 0U);

@@ -112,6 +112,7 @@ void size_shards(const findings& f, deployment& d) {
   if (d.shards == 1 || d.keys->groups.empty()) return;
   d.split_keys = busy_keys(*d.keys, rate_per_s, lock);
   d.fitting_hold_s = shorter_hold_s(*d.keys, rate_per_s, unsplit_per_s / d.wanted_per_s, lock);
+  d.fitting_hold_s = std::max(0.0, d.fitting_hold_s - f.write_s);
 }
 
 void size_servers(const findings& f, deployment& d) {
@@ -135,7 +136,7 @@ void size_servers(const findings& f, deployment& d) {
   }
   const bool is_server_limit =
       d.server_cause == limit_cause::server || d.server_cause == limit_cause::connections;
-  if (!is_server_limit || !deciding.confirmed_per_s()) return;
+  if (!is_server_limit || !f.has_queue_model || !deciding.confirmed_per_s()) return;
   // A key lives on one server, so a server takes a whole number of busy keys.
   constexpr double keys_that_divide_evenly = 20;
   const double key_per_s = d.wanted_per_s * f.demand.hottest_share();
@@ -210,6 +211,10 @@ limit_cause cause_of(const findings& f, const search_findings& search) {
   const std::optional<rate_interval> limit = search.limit();
   if (!limit || search.always_failing_share > 0) return limit_cause::unknown;
   const limit_cause other = cause_beside_keys(f, search, limit->estimate);
+  if (!f.has_queue_model && other == limit_cause::server &&
+      !search.saturated.server_was_saturated) {
+    return search.saturated.limit == run::resource::keys ? limit_cause::key : limit_cause::unknown;
+  }
   if (&search != &f.search || !keys_may_limit(f)) return other;
   if (other == limit_cause::clients && search.saturated.limit != run::resource::keys) return other;
   // The keys are the limit if spreading them gained something.

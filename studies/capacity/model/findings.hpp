@@ -34,6 +34,7 @@ struct subject {
   bool polls = false;           // waiters try again instead of being notified
   bool is_external = false;     // the client runs in processes of its own
   bool in_memory = false;       // no server: all measured time is the harness
+  bool locks_rows = false;      // in the transaction that would write them
 };
 
 // All times in seconds.
@@ -192,6 +193,10 @@ struct findings {
   std::string job;       // YAML, as at the start of the search
   std::string workload;  // in words
   std::optional<replayed_trace> trace;
+  // False if requests do not each queue for one key. The answer then rests on measurements alone.
+  bool has_queue_model = true;
+  bool writes = false;
+  double write_s = 0;  // the usual time to read, write and commit; `demand` includes it once known
   key_demand demand;
   std::optional<key_period> hottest_period;
   std::optional<trace_period> unmeasured_burst;  // the confirmed rate does not cover it

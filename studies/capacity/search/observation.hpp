@@ -24,7 +24,8 @@ struct storage_growth {
 };
 
 struct observation {
-  std::string run;  // name of its folder
+  double write_s = 0;  // the median time to read, write and commit; 0 if the job does not write
+  std::string run;     // name of its folder
 
   double granted_per_s = 0;   // optimistic: commits
   double granted_share = 1;   // of all attempts
@@ -47,7 +48,7 @@ struct observation {
   bool lacked_cores = false;          // more processes would have found no idle core
   bool valid = false;                 // false: partly distorted by the harness
   std::optional<run::resource> limit;
-  std::string advice;                 // what to change about the bottleneck
+  std::string advice;  // what to change about the bottleneck
   std::vector<std::string> reasons;
   double starved_gain = 1;  // by this factor, other programs may have lowered the throughput
   std::optional<storage_growth> storage;
