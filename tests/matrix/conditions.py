@@ -36,6 +36,15 @@ LOADS = {
 KEYS = {"one": ("one", 1), "several": ("uniform(3)", 1), "two_at_once": ("uniform(6)", 2)}
 
 
+def writes_of(lock):
+    """The values of resource.write with which the lock must lose nothing, unless it is a control."""
+    if "resource.write" in lock["summary"]:
+        return ("locked",)
+    if "shared mode" in lock["features"]:
+        return ("none",)
+    return ("none", "locked", "fenced") if "fencing token" in lock["features"] else ("none", "locked")
+
+
 def cases_of(lock):
     """Yields every case of an entry of `lockmark list --format json`."""
     name, features = lock["lock"], lock["features"]
@@ -47,10 +56,12 @@ def cases_of(lock):
         "topology": lock["topologies"] + ([MYSQL] if backend == "mysql" else []),
         "rtt": JITTER,
         "load": LOADS,
-        "loop": ("closed", "open"),
+        "loop": ("closed", "open", "ramp"),
         "connections": CONNECTIONS[backend],
         "renew": ("no", "yes") if "renewable" in features else ("no",),
         "keys": ("one", "several") if "optimistic" in features else KEYS,
+        "write": writes_of(lock),
+        "retries": ("any_retries", "few_retries"),
     }
     for values in itertools.product(*dimensions.values()):
         case = dict(zip(dimensions, values, strict=True))
@@ -67,16 +78,23 @@ def job_of(case):
     lock, *options = case["lock"].split(":")
     clients, wait, think, rate = LOADS[case["load"]]
     keys, keys_per_attempt = KEYS[case["keys"]]
-    pace = {"think": think} if case["loop"] == "closed" else {"rate": f"{rate}/s"}
+    stages = [{"duration": "1s", "target": 2 * clients},
+              {"duration": "3s" if case["renew"] == "yes" else "1s", "target": clients}]
+    pace = {"closed": {"think": think}, "ramp": {"think": think, "stages": stages},
+            "open": {"loop": "open", "rate": f"{rate}/s"}}[case["loop"]]
     job = {
         "lock": lock, "options": dict(option.split("=") for option in options),
-        "load": {"loop": case["loop"], "instances": 2, "clients": clients, "threads": 1, **pace},
+        "load": {"instances": 2, "clients": clients, "threads": 1, **pace},
         "connections": case["connections"], "keys": keys, "keys_per_attempt": keys_per_attempt,
         "rtt": case["rtt"], "rtt_jitter": JITTER[case["rtt"]], "wait": wait, "hold": "20ms",
         "warmup": "500ms", "floor": "0s", "stop": {"duration": "2s"},
         # A busy test machine must not look like a failed server.
         "command_timeout": "10s", "give_up_after": "30s", "session_timeout": "30s",
     }
+    if case["write"] != "none":
+        job["resource"] = {"write": case["write"]}
+    if case["retries"] == "few_retries":
+        job["max_retries"] = 3
     if lock == "redis/redlock":
         job["options"]["node_timeout"] = "10000ms"
     # Without a watchdog, Redisson first leases each part for twice the wait, and so loses it here.
@@ -121,7 +139,7 @@ def may_starve(job):
 
 def all_pairs(cases, random):
     """Greedily chooses cases until each possible pair of values occurs in one of them."""
-    cases = random.sample(cases, len(cases))
+    cases = random.sample(cases, min(len(cases), 40_000))  # even the rarest pair is among these
     pairs = [set(itertools.combinations(case.items(), 2)) for case in cases]
     with_pair = {}
     for index, covered in enumerate(pairs):
@@ -139,7 +157,7 @@ def each_topology(cases, random):
     """Chooses two light cases for each topology."""
     by_topology = {}
     for case in cases:
-        if (case["load"], case["keys"], case["renew"]) == ("light", "one", "no"):
+        if (case["load"], case["keys"], case["renew"]) == ("light", "one", "no") and case["loop"] != "ramp":
             by_topology.setdefault(case["topology"], []).append(case)
     for its_cases in by_topology.values():
         yield from random.sample(its_cases, 2)
@@ -153,9 +171,12 @@ def sample(cases, random):
     first_topology = {}
     for case in cases:
         first_topology.setdefault((case["lock"], case["topology"] == MYSQL), case["topology"])
+    overloads = {}
+    for case in cases:
+        if (case["load"], case["renew"]) == ("overload", "no") and case["rtt"] != "0ms":
+            overloads.setdefault((case["lock"], case["topology"]), []).append(case)
     for (lock, _), topology in first_topology.items():
-        wanted = {"lock": lock, "topology": topology, "load": "overload", "renew": "no"}.items()
-        yield from choose(1, lambda c, wanted=wanted: wanted <= c.items() and c["rtt"] != "0ms")
+        yield random.choice(overloads[lock, topology])
     used = set(first_topology.values())
     for load in LOADS:
         yield from choose(1, lambda c, load=load: c["topology"] in used and c["load"] == load)

@@ -65,7 +65,12 @@ def problems_of(job, run, timeline):
     if lacks_grants(job, run, timeline):
         yield f"no grant in the second half, {counts['granted']} in all"
     yield from misleading_parts_of(run)
-    tries_once = job["wait"] == conditions.LOADS["no_wait"][1]
+    if writes := run["writes"]:
+        if writes["counts"]["committed"] != counts["granted"]:
+            yield f"writes: {writes['counts']} of {counts['granted']} grants"
+        if writes["stored_updates"] != writes["acknowledged_updates"]:
+            yield f"the rows have {writes['stored_updates']} of {writes['acknowledged_updates']} updates"
+    tries_once = job["wait"] == conditions.LOADS["no_wait"][1] or "max_retries" in job
     if counts["refused_busy"] and not (tries_once or job.get("options") or run["deadlocks"]):
         yield f"refused before the timeout: {counts['refused_busy']}"
     if job.get("renew") and counts["granted"] > 1 and not counts["renewals"]:
@@ -83,6 +88,10 @@ def problems_of(job, run, timeline):
 
 
 class Matrix(support.Case):
+    def setUp(self):
+        super().setUp()
+        self.databases = []  # for the rows that other servers guard
+
     def start_servers(self, topology):
         if topology == conditions.MYSQL:
             subprocess.run([support.ROOT / "deploy/conda-mysql"], check=True, capture_output=True)
@@ -108,11 +117,17 @@ class Matrix(support.Case):
         if re.match(r"redis\+(sentinel|cluster)", url):  # lists every server for the rtt proxy
             hosts = [f"127.0.0.1:{port}" for port in servers.ports.values()]
             url = support.with_query(url, "nat=" + ",".join(f"{h}>{h}" for h in hosts))
+        if "resource" in job and not url.startswith(("mysql", "postgres")):
+            database = random.Random(json.dumps(job)).choice(self.databases)
+            job = job | {"resource": job["resource"] | {"target": database.url}}
         for _ in range(3):
             run, rows = self.play_once(job, url)
             problems = list(problems_of(job, run, rows))
             if len(problems) == 1 and lacks_grants(job, run, rows):
-                job = job | {"stop": {"duration": f"{round(5 * run['run']['window_s'])}s"}}
+                longer = {"duration": f"{round(5 * run['run']['window_s'])}s"}
+                job = job | {"stop": longer}
+                if stages := job["load"].get("stages"):
+                    job["load"] = job["load"] | {"stages": [stages[0], stages[1] | longer]}
             elif not problems or not run["marks"]:
                 break
         return run, problems
@@ -144,8 +159,11 @@ class Matrix(support.Case):
                 if re.search(os.environ.get("MATRIX_ONLY", ""), name):
                     jobs.setdefault(case["topology"], {})[name] = change(conditions.job_of(case))
         self.assertTrue(jobs, "MATRIX_ONLY matches no case")
+        self.databases = [self.enterContext(support.Servers(name)) for name in ("mysql", "postgres")]
         for topology, its_jobs in jobs.items():
             self.check(topology, its_jobs)
+        for database in self.databases:
+            self.assertIn("Nothing to remove", self.call("clean", database.url).text)
 
     def check_long_queues(self, choose):
         """Time in the queue for a connection must become neither an error nor a leaked key."""
@@ -154,7 +172,7 @@ class Matrix(support.Case):
             case = next(conditions.cases_of(lock), None)
             backend = lock["lock"].split("/")[0]
             # A lock that belongs to a connection keeps it, so its release does not queue.
-            if case and len(conditions.CONNECTIONS[backend]) > 1 and (
+            if case and case["write"] == "none" and len(conditions.CONNECTIONS[backend]) > 1 and (
                     "session-bound" not in lock["features"]):
                 jobs.setdefault(case["topology"], []).append(conditions.job_of(case))
         with ThreadPoolExecutor(32) as pool:

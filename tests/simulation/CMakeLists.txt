@@ -1,5 +1,5 @@
 add_executable(simulated_lockmark main.cpp model_driver.cpp model_faults.cpp model_server.cpp
-  scheduler.cpp simulated_pool.cpp)
+  model_rows.cpp scheduler.cpp simulated_pool.cpp)
 target_link_libraries(simulated_lockmark PRIVATE lm_cli)
 target_compile_options(simulated_lockmark PRIVATE -O1)
 share_headers(simulated_lockmark library -O1)

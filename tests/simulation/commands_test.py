@@ -33,6 +33,16 @@ class Commands(unittest.TestCase):
     def test_the_peak_of_a_table_is_that_of_a_warm_server(self):
         self.assertEqual(self.play("peak", [*range(10), 15]).keys(), {"plain", "bound", "violation"})
 
+    def test_writes(self):
+        seen = self.play("write", range(80))
+        self.assertLessEqual({"lost_updates", "oversold", "sold_out", "rejected", "in_doubt"}, seen.keys())
+
+    def test_capacity_with_writes_several_keys_and_mixes(self):
+        self.assertEqual(self.play("write_capacity", range(7)).keys(), {"YES", "NO"})
+
+    def test_ramps_of_clients_and_limited_retries(self):
+        self.play("shape", range(16))
+
     def test_faults(self):
         self.play("faults", range(20))
 

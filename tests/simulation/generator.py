@@ -38,9 +38,11 @@ class Case:
     limit: tuple = ()  # a metric and its bound
     host: dict = field(default_factory=dict)  # short stalls and CPU readings; see noisy_hosts.py
     records: bool = True
+    database: dict = field(default_factory=dict)  # see writes.py
 
     def world(self):
         return {"seed": self.seed, "locks": self.locks, "stalls": self.stalls, "host": self.host,
+                "database": self.database,
                 "records": self.records and self.command not in ("gate", "capacity")}
 
 

@@ -12,6 +12,7 @@
 #include "runner/context.hpp"
 #include "runner/servers/resolved_target.hpp"
 #include "tests/simulation/model_faults.hpp"
+#include "tests/simulation/model_rows.hpp"
 
 namespace lockmark::simulation {
 namespace {
@@ -39,6 +40,7 @@ class simulated_run {
         time_(clock, seed),
         main_(time_.add_process()),
         server_(time_, world.at("locks").at(std::string(setup_.lock.name)), seed, served),
+        rows_(time_, world.at("database"), setup_.job.stock, seed),
         workload_(setup_.workload.make()),
         guard_(setup_.job, setup_.lock, setup_.holders),
         roles_{.job = setup_.job,
@@ -48,14 +50,16 @@ class simulated_run {
                .window = window_,
                .run_id = setup_.run_id,
                .guard = guard_.get(),
-               .has_steps = setup_.workload.has_steps},
+               .has_steps = setup_.workload.has_steps,
+               .resource = setup_.job.writes() ? &rows_ : nullptr},
         pool_(time_, roles_, workers_),
         faults_(server_, pool_),
         random_(seed, 3) {
     dynamic_cast<late_driver&>(setup_.behind).model =
         driver_for(server_, time_, static_cast<std::uint32_t>(setup_.job.clients), workers_);
     setup_.injector = &faults_;
-    setup_.make_admin = nullptr;
+    setup_.make_admin = setup_.resource.make_admin = nullptr;
+    setup_.resource.rows = roles_.resource;
     setup_.servers.reset();
     setup_.measure_floor = [] { return run::floor_measurement{1e6, 500, 900}; };
     setup_.on_window = [this, save = setup_.on_window](const run::result& so_far) {
@@ -139,6 +143,7 @@ class simulated_run {
                 {"participants", workers_},
                 {"lease", to_seconds(job.lease)},
                 {"faults", faults_.record(from_ns(window_.start_ns))},
+                {"commits", rows_.record(from_ns(window_.start_ns))},
                 {"calls", server_.record()}};
   }
 
@@ -148,6 +153,7 @@ class simulated_run {
   scheduler time_;
   process& main_;
   model_server server_;
+  model_rows rows_;
   const std::unique_ptr<workload> workload_;
   run::window window_;
   run::own_guard guard_;
@@ -171,7 +177,8 @@ class simulated_machine final : public cli::machine {
   cli::resolved_target reach(const std::string& target, const faults::fault_needs&) override {
     cli::resolved_target model;
     model.form = model.topology = cli::expected_form(target);
-    model.url = model.redacted = model.form + "://model.invalid";
+    model.redacted = model.form + "://model.invalid";
+    model.url = model.redacted + (model.form == "mysql" ? "/db" : "");
     return model;
   }
 
@@ -196,6 +203,7 @@ std::vector<lock_kind> model_locks(const json& world) {
   for (const auto& [name, settings] : world.at("locks").get_ref<const json::object_t&>()) {
     features has = feature::lease | feature::renewable;
     if (settings.at("order") != "poll") has = has | feature::server_wait;
+    if (settings.value("tokens", false)) has = has | feature::fencing_token;
     all.push_back({.name = name,
                    .summary = "a model",
                    .has = has,

@@ -19,16 +19,19 @@ from pathlib import Path
 
 import command_oracle
 import generator
+import load_shapes
 import noisy_hosts
 import peaks
 import planted_causes
+import writes
 from finding_oracle import EITHER, MUST
 from record import Record
 
-# These compare several commands with each other, and need no record of the calls.
+# These draw their own cases, and have their own oracles.
 EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play_gate,
                "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
-               "peak": peaks.play_peak}
+               "peak": peaks.play_peak, "write": writes.play_run,
+               "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape}
 
 
 def run_in_terminal(command, **options):
@@ -64,6 +67,9 @@ class Played:
         self.conclusion = self.saved(f"{case.command}_verdict.json")
         if case.command == "run" and self.runs:
             self.conclusion = self.runs[0][1]["conclusion"]
+
+    def raw_record(self, run):
+        return json.loads((self.out.parent / f"{run['run']['id']}.json").read_text())
 
     def saved(self, name):
         return next((json.loads(file.read_text()) for file in self.out.rglob(name)), None)

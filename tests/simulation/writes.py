@@ -1,0 +1,139 @@
+"""Jobs that write, against the commits that a model database saw.
+
+The database takes `rtt` for a statement and `commit` for a commit. A share of its writes may fail
+(`errors`). A share of its commits may get no reply (`lost_replies`), or vanish (`forgets`).
+"""
+from collections import Counter
+
+from generator import LOCK, NEVER, TARGET, Case, draw_fault, draw_job, draw_lock, ms
+from record import Call
+
+
+def draw_case(draw, seed):
+    job, lock = draw_job(draw), {**draw_lock(draw), "tokens": True}
+    job["keys"] = job["keys"].replace("unique", "one")
+    job["resource"] = {"write": draw.choice(["locked", "locked", "early_release", "fenced"]),
+                       "stock": draw.choice([0, 0, 0, 20]), "control": draw.random() < 0.15}
+    job["max_retries"] = draw.choice(["none", "none", 2])
+    job["holder"] = draw.choice(["careless", "careless", "careful"])
+    if job["resource"]["stock"] and job["load"].keys() == {"instances", "clients"}:
+        job["load"]["think"] = "10ms"  # it would spin once the stock is sold
+    database = {"rtt": draw.choice([0.0003, 0.002]), "commit": draw.choice([0.001, 0.005, 0.03])}
+    if seed % 4 == 1:
+        database[draw.choice(["errors", "lost_replies", "forgets"])] = draw.choice([0.02, 0.3, 1])
+    elif seed % 8 == 2:
+        lock["defect"] = {"kind": "two_holders", "scope": "all", "victims": [], "rate": 0.3,
+                          "start": 0, "end": NEVER}
+    elif seed % 8 == 6 and "operations" not in job:  # the commit outlasts the lease
+        job.update(lease="600ms", renew=True, hold="2ms")
+        database["commit"] = 0.8
+    elif seed % 4 == 3 and "burst" not in job["load"]:
+        pause = {"do": "pause", "who": "holder", "at": "500ms", "for": "4s"}
+        job.update(faults=[draw.choice([pause, draw_fault(draw)])], participants=job["load"]["instances"])
+    return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock}, database=database)
+
+
+def true_losses(commits):
+    """Returns the stored updates whose effect is gone, and the stored sales of each key."""
+    final, sales = {}, Counter()
+    for commit in commits:
+        for key, value in commit["writes"] if commit["stored"] else []:
+            final[key] = value
+            sales[key] += 1
+    return sales.total() - sum(final.values()), sales
+
+
+def check_losses(case, run, commits):
+    def updates(**wanted):
+        return sum(len(c["writes"]) for c in commits if wanted.items() <= c.items())
+
+    writes, resource = run["writes"], case.job["resource"]
+    overwritten, sales = true_losses(commits)
+    forgotten = updates(acknowledged=True, stored=False)
+    if writes["lost_updates"] != overwritten + forgotten:
+        yield f"lost: {writes['lost_updates']}, but {overwritten} overwritten and {forgotten} forgotten"
+    if writes["doubtful_updates"] != updates(acknowledged=False):
+        yield f"doubt: {writes['doubtful_updates']}, but {updates(acknowledged=False)} had no reply"
+    oversold = sum(max(0, count - resource["stock"]) for count in sales.values())
+    if resource["stock"] and not oversold <= writes["oversold"] <= oversold + forgotten:
+        yield f"oversold: {writes['oversold']} instead of {oversold}"
+    has_overlap = run["safety"]["certain_violations"] + run["safety"]["stale_tokens"] > 0
+    is_healthy = not case.locks[LOCK]["defect"] and "faults" not in case.job
+    if is_healthy and has_overlap and "operations" not in case.job:
+        yield "overlap: a healthy lock was lost during a write"
+    is_safe = resource["write"] == "fenced" or (resource["write"] == "locked" and is_healthy and not has_overlap)
+    if is_safe and overwritten:
+        yield f"strategy: {resource['write']} lost {overwritten} updates"
+    must_fail = bool(has_overlap or forgotten or (overwritten and not resource["control"]))
+    if must_fail != (run["conclusion"]["grade"] == "fail"):
+        yield f"verdict: {run['conclusion']['headline']}"
+    if any(m["id"] == "writes_unexplained" for m in run["verdict"]["messages"]):
+        yield "alarm: the rows are said to have foreign updates"
+
+
+def check_numbers(case, run, record):
+    writes, counts = run["writes"], run["writes"]["counts"]
+    if sum(counts.values()) != run["counts"]["granted"]:
+        yield f"counts: {counts} of {run['counts']['granted']} grants"
+    is_healthy = len(case.database) == 2 and not case.locks[LOCK]["defect"]
+    if is_healthy and counts["failed"] + counts["in_doubt"] + counts["rejected"] and not run["verdict"]["violations"]:
+        yield f"failures: {counts} on a healthy system"
+    if counts["failed"] + counts["in_doubt"] and run["conclusion"]["grade"] == "pass":
+        yield f"verdict: a plain pass with {counts}"
+    if is_healthy and run["verdict"]["progress"]["keys"]:
+        yield f"progress: {run['verdict']['progress']['keys']}"
+    # A commit counts when its release has ended too.
+    times = [c["at"] for c in record["commits"] if c["acknowledged"]]
+    calls = [Call(*call) for call in record["calls"]]
+    slack = max((c.returned - c.sent for c in calls if c.operation == "release"), default=0) * 2 + 1e-6
+    least = sum(0 <= at < record["window"] - slack for at in times)
+    most = sum(-slack <= at <= record["window"] for at in times)
+    if not least <= round(run["tps"] * writes["selling_s"]) <= most:
+        yield f"tps: {run['tps']} over {writes['selling_s']} s, but {least} to {most} commits"
+    if counts["sold_out"] and times and writes["selling_s"] > max(times) + slack:
+        yield "tps: it includes time after the last sale"
+    whole, wait = (q["of_grants"]["mean_ns"] for q in (writes["operation"], run["quantiles"]["response"]))
+    if counts["committed"] == run["counts"]["granted"] > 0:
+        parts = wait + run["durations"]["hold"]["mean_ns"] + run["durations"]["release"]["mean_ns"]
+        parts += 1e9 * case.database["commit"] * (writes["mode"] == "early_release")
+        if not 0.99 * parts <= whole <= 1.01 * parts + 1e9 * slack * ("operations" in case.job):
+            yield f"latency: the operation takes {whole} ns, but its parts {parts}"
+
+
+def play_run(draw, seed, play):
+    case = draw_case(draw, seed)
+    played = play(case)
+    if not played.runs:
+        return [f"error: {played.text}"], []
+    run = played.runs[-1][1]
+    record = played.raw_record(run)
+    problems = list(check_losses(case, run, record["commits"]))
+    if "faults" not in case.job:
+        problems += check_numbers(case, run, record)
+    seen = {**run["writes"]["counts"], **{name: run["writes"][name] for name in ("lost_updates", "oversold")}}
+    return problems, [name for name, count in seen.items() if count]
+
+
+def play_capacity(draw, seed, play):
+    """Every request needs the same keys, so their time under the lock decides the answer."""
+    lock = {**draw_lock(draw), "rtt": 0.0004, "service": 0.00002, "order": "fifo"}
+    database = {"rtt": 0.0003, "commit": draw.choice([0.005, 0.03]), "errors": 0.2 * (seed % 7 == 6)}
+    job = {"load": {"loop": "poisson", "rate": "10/s", "instances": 2}, "hold": "1ms", "wait": "2s",
+           "stop": {"duration": "5s"}, "resource": {"write": "locked"},
+           **[{}, {"keys": "uniform(2)", "keys_per_attempt": 2},
+              {"operations": {"quick": {"weight": 9}, "slow": {"weight": 1, "hold": "5ms"}}}][seed % 3]}
+    if seed % 3 and draw.random() < 0.5 and not database["errors"]:
+        job["hold"] = ms(database["commit"] + 0.002)
+        del job["resource"]
+    share = draw.choice([0.3, 2.5])
+    arguments = ["capacity", "job.yaml", *TARGET, "--lock", LOCK, "--slo", "p99<500ms",
+                 "--want", f"{share / (database['commit'] + 0.003):.0f}/s"]
+    played = play(Case("capacity", seed, arguments, job, {LOCK: lock}, database=database))
+    study = played.saved("capacity.json")
+    if not study:
+        return [f"error: {played.text}"], []
+    owed = "YES" if share < 1 and not database["errors"] else "NO"
+    problems = [] if study["answer"]["verdict"] == owed else [f"answer: {study['answer']} instead of {owed}"]
+    if seed % 3 and any("shards" in line["name"] or "servers" in line["name"] for line in study["plan"]):
+        problems.append("plan: it uses the queue model")
+    return problems, [owed]
