@@ -127,6 +127,12 @@ resolved_target& runner::servers(const std::string& target, const inject::fault_
 const resolved_target* runner::resource_for(config::job job, const resolved_target& where) {
   if (!job.writes()) return nullptr;
   const std::string target = resource_target_of(job, lock_for(context_.known, where, job), where);
+  if (target.empty() && !job.resource_target.empty() && !servers_.contains(job.resource_target) &&
+      !has_claimed_folder_) {
+    say(fmt::format(
+        "lockmark: resource.target is not used, because {} writes in its own transaction",
+        job.lock));
+  }
   return target.empty() ? nullptr : &servers(target);
 }
 

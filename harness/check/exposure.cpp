@@ -75,7 +75,9 @@ void exposure::refused(const event& e) {
 }
 
 void exposure::ended(const event& e) {
-  if (looks_) leave(e.client);
+  if (!looks_) return;
+  leave(e.client);
+  if (e.guarded && !keys_[e.key].under_way.empty()) ++chances_;
 }
 
 void exposure::granted(const event& e) {

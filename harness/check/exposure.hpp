@@ -16,7 +16,7 @@
 // at its release, and only if it was not cut short.
 //
 // Of an optimistic lock, a chance is a commit that met another one: refused for a conflict, or
-// wrongly done.
+// wrongly done. In a job that writes, so is a commit during another attempt on its row.
 //
 // Reads the events in order of time, each before `exclusion` does or after; touches one key per
 // event, and each request at most twice.

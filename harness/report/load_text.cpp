@@ -102,10 +102,9 @@ json writes_text(const json& writes) {
   }
   std::string text = joined(parts);
   if (const json& lost = writes.at("lost_updates"); !lost.is_null()) {
-    text += fmt::format("; lost {} of {} row updates", shown(lost),
+    text += fmt::format("; {} of all {} row updates lost", shown(lost),
                         std::max(count_of(writes.at("stored_updates")),
                                  count_of(writes.at("acknowledged_updates"))));
-    if (writes.at("stock").is_null()) text += " (with any warm-up)";
   }
   if (!writes.at("oversold").is_null()) text += ", " + shown(writes.at("oversold")) + " oversold";
   return text;

@@ -213,7 +213,8 @@ std::vector<row> ranked(std::vector<row> rows) {
   const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
     return std::tuple(std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid,
-                      refused_most(r), r.may_be_better(ranked_by(r)), r.valid ? slowness(r) : 0.0);
+                      refused_most(r), !r.writes() && r.may_be_better(ranked_by(r)),
+                      r.valid ? slowness(r) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

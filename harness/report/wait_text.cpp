@@ -111,7 +111,8 @@ std::map<std::string, double> commands_per_grant(const json& content) {
 json wait_data(const json& content) {
   const json& waits = look(content, {"waits"});
   const json& requests = look(waits, {"requests"});
-  return {{"wait_sentence", wait_sentence(waits)},
+  const bool has_lock = look(content, {"writes", "has_lock"}) != false;
+  return {{"wait_sentence", has_lock ? json(wait_sentence(waits)) : json()},
           {"hang_text", look(waits, {"hang", "text"})},
           {"logged_lines", logged_lines(look(content, {"verdict", "errors", "logged"}))},
           {"requests_text", look(requests, {"text"})},

@@ -165,6 +165,7 @@ class accountant {
   }
 
   void book_calls() {
+    if (const auto hot = find_hot_row(r_)) return book(*hot, take_calls());
     const double own_ns = std::max(1.0, waits_.times().in_calls);
     const double all_ns = left_.behind_releases + left_.in_handoffs + left_.in_calls;
     double explained_ns = 0;

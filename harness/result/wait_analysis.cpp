@@ -93,7 +93,9 @@ std::string key_name(const result& r, std::uint32_t key) {
 }
 
 double busiest_key_share(const result& r, double turn_ns) {
-  if (r.holders == 0 || r.window_ns <= 0 || r.found.waits.contended <= 0) return 0;
+  if (r.holders == 0 || r.window_ns <= 0 ||
+      (r.found.waits.contended <= 0 && r.rows.place != row_place::only_rows))
+    return 0;
   double attempts =
       static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.key_count());
   for (const waits::key_wait& key : r.found.waits.keys)

@@ -5,6 +5,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/result/json_values.hpp"
 #include "harness/result/phrases.hpp"
+#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -75,6 +76,21 @@ double selling_time_s(const result& r) {
   const write_totals& w = r.totals.writes;
   if (w.endings[write_ending::sold_out] == 0 || w.commits == 0) return r.window_s();
   return to_seconds(duration{w.last_commit_ns - r.window_start_ns});
+}
+
+std::optional<cause> find_hot_row(const result& r) {
+  if (r.rows.place != row_place::only_rows || r.found.waits.contended > 0 ||
+      r.totals[series::service].empty())
+    return std::nullopt;
+  const auto queued_ns = [&r](series s) {
+    return r.totals[s].mean_ns() - static_cast<double>(r.totals[s].min_ns());
+  };
+  // By Little's law, this many updates of one row were queuing on average.
+  const double queue =
+      busiest_key_share(r, std::max(queued_ns(series::service), queued_ns(series::release)));
+  if (queue <= 1 || r.job.has_private_keys()) return std::nullopt;
+  return cause{
+      cause_kind::hot_key, {"bottleneck_hot_row", {fmt::format("{:.1f}", queue)}}, resource::keys};
 }
 
 std::optional<cause> find_slow_writes(const result& r, double busy_ns) {

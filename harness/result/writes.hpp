@@ -17,6 +17,9 @@ std::optional<message> why_writes_untested(const result& r);
 // The time in which the stock was being sold: the window, or less if it ran out.
 double selling_time_s(const result& r);
 
+// Without a lock, updates queue for their row inside the database, which looks like slow calls.
+std::optional<cause> find_hot_row(const result& r);
+
 // The time in calls to a resource, if it is a notable part of `busy_ns`.
 std::optional<cause> find_slow_writes(const result& r, double busy_ns);
 

@@ -220,7 +220,7 @@ std::optional<message> few_took_most(const result& r) {
 std::optional<message> result::untested() const {
   if (violations() > 0) return std::nullopt;
   if (!answered()) return message{"untested_nothing", {nothing_measured(*this)}};
-  if (auto why = why_writes_untested(*this)) return why;
+  if (auto reason = why_writes_untested(*this)) return reason;
   if (found.chances > 0) return std::nullopt;
   const auto because = [](std::string id) { return message{"untested_" + id, {}}; };
   if (lock_has.has(feature::optimistic)) return because("no_conflict");

@@ -4,6 +4,7 @@
 load:
   instances: 4
   clients: 4
+  think: 1ms
 keys: one
 hold: 1ms
 wait: 2s

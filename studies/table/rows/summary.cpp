@@ -129,7 +129,10 @@ void keep_rows(sheet_table& table, const std::vector<row_refs>& sources, std::si
 void add_lowest_success(const std::vector<row>& rows, language in, sheet_section& to) {
   const auto success = [](const row& r) { return r["success_rate"].value.value_or(1); };
   const row& worst = *std::ranges::min_element(rows, {}, success);
-  if (success(worst) >= 1) return;
+  if (success(worst) >= 1) {
+    if (worst.writes()) to.add({sentence_of({"short_full_success", {}}, in), text_role::note});
+    return;
+  }
   const std::string name =
       name_with_options(worst) + (worst.sweep.empty() ? "" : ", ") + worst.sweep;
   to.add({sentence_of({"short_success", {worst.cell("success_rate"), name}}, in), text_role::note});
