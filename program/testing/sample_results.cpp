@@ -13,7 +13,9 @@ namespace lockmark::metrics {
 families sample_result_families() {
   command_results table({"table", "1"}), capacity({"capacity", "2", 0, add_capacity}),
       gate({"gate", "3", 0, add_gate});
-  table.add_run("row", 0, sample_row(),
+  report::row mixed = sample_row();
+  mixed.operations.emplace_back().name = "checkout";
+  table.add_run("row", 0, mixed,
                 {0,
                  {{"certain", 1},
                   {"possible", 1},

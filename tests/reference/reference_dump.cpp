@@ -44,6 +44,10 @@ json metric_list(const metrics::families& families) {
 json declarations() {
   run::sample_run sample;
   // Only a run with a fault exports lockmark_fault_active.
+  sample.r.job.write = config::write_mode::locked;
+  sample.r.job.operations = {{"transfer.weight", "1"},
+                             {"transfer.keys", "uniform(4)"},
+                             {"transfer.keys_per_attempt", "2"}};
   sample.r.marks = {{.at_s = 1, .for_s = 2, .kind = "kill_master", .text = ""}};
   json all{{"agents", WITH_AGENTS},
            {"jobs", workloads::shipped_jobs()},
