@@ -32,8 +32,7 @@ void add_notes(capacity::findings& f) {
         "A memory target has no server, so these results measure the load generator, not a lock "
         "service.");
   }
-  if (f.what.locks_rows && !f.writes && !f.wanted_per_s)
-    f.notes.emplace_back(capacity::nothing_written);
+  if (f.what.locks_rows && !f.writes) f.notes.emplace_back(capacity::nothing_written);
   if (!f.has_queue_model) {
     f.notes.emplace_back(
         "The queue model does not cover this job, so the plan has no shards or servers.");
