@@ -330,7 +330,11 @@ def gate_case(draw, seed):
            "stop": {"duration": "1s"}}
     arguments = ["gate", "job.yaml", *TARGET, "--quick", "--seed", str(seed), "--metrics", "p50,tps",
                  "--baseline", f"lock={OTHER_LOCK}", "--candidate", f"lock={LOCK}"]
-    return Case("gate", seed, arguments, job, {LOCK: candidate, OTHER_LOCK: baseline})
+    if seed % 8 == 6:
+        job["resource"] = {"write": "locked"}
+        arguments = [word for word in arguments if word not in ("--metrics", "p50,tps")]
+    return Case("gate", seed, arguments, job, {LOCK: candidate, OTHER_LOCK: baseline},
+                database={"rtt": 0.0003, "commit": 0.03})
 
 
 def capacity_case(draw, seed):

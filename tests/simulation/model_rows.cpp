@@ -4,8 +4,8 @@ namespace lockmark::simulation {
 
 class model_rows::connections final : public session, public row_session {
  public:
-  connections(model_rows& database, process& in, instance who)
-      : database_(database), process_(in), who_(std::move(who)), changes_(who_.clients) {}
+  connections(model_rows& database, process& in, const instance& who)
+      : database_(database), process_(in), changes_(who.clients) {}
 
   task<outcome<grant>> acquire(request) override { co_return refusal::unavailable; }
   task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
@@ -38,23 +38,23 @@ class model_rows::connections final : public session, public row_session {
   }
 
   task<outcome<nothing>> commit(const request& r) override {
+    if (database_.strikes("late_commits") && !changes_[r.client].empty()) {
+      database_.time_.at(process_.events.now() + std::chrono::milliseconds{200},
+                         [database = &database_, changes = std::exchange(changes_[r.client], {})] {
+                           database->end_transaction(changes, true, false);
+                         });
+      co_return doubt::deadline;
+    }
+    if (database_.settings_.value("serial", false)) {
+      const time_point turn = std::max(database_.free_at_, process_.events.now());
+      database_.free_at_ = turn + seconds_in(database_.settings_.at("commit"));
+      co_await process_.events.sleep_until(turn);
+    }
     co_await spend(changes_[r.client].empty() ? "rtt" : "commit");
     const bool is_acknowledged = !database_.strikes("lost_replies");
     const bool is_stored =
         is_acknowledged ? !database_.strikes("forgets") : database_.random_.below(2) == 0;
-    json writes = json::array();
-    for (const auto& [key, changed] : std::exchange(changes_[r.client], {})) {
-      row& stored = database_.rows_[key];
-      if (changed.commits > stored.commits) writes.push_back({key, changed.sold});
-      if (is_stored) stored = changed;
-      stored.locked_by = nullptr;
-    }
-    if (!writes.empty())
-      database_.commits_.emplace_back(process_.events.now(),
-                                      json{{"client", (who_.number * who_.clients) + r.client},
-                                           {"writes", writes},
-                                           {"stored", is_stored},
-                                           {"acknowledged", is_acknowledged}});
+    database_.end_transaction(std::exchange(changes_[r.client], {}), is_stored, is_acknowledged);
     if (!is_acknowledged) co_return doubt::connection_lost;
     co_return nothing{};
   }
@@ -84,15 +84,31 @@ class model_rows::connections final : public session, public row_session {
 
   model_rows& database_;
   process& process_;
-  const instance who_;
+
   std::vector<std::map<std::uint32_t, row>> changes_;  // by client
 };
 
+void model_rows::end_transaction(const std::map<std::uint32_t, row>& changes, bool is_stored,
+                                 bool is_acknowledged) {
+  json writes = json::array();
+  for (const auto& [key, changed] : changes) {
+    row& stored = rows_[key];
+    if (changed.commits > stored.commits) writes.push_back({key, changed.sold});
+    if (is_stored) stored = changed;
+    stored.locked_by = nullptr;
+  }
+  if (writes.empty() || is_counted_) return;
+  commits_.emplace_back(
+      time_.now(),
+      json{{"writes", writes}, {"stored", is_stored}, {"acknowledged", is_acknowledged}});
+}
+
 task<std::unique_ptr<session>> model_rows::open(loop& l, instance who, time_point) {
-  co_return std::make_unique<connections>(*this, time_.process_of(l), std::move(who));
+  co_return std::make_unique<connections>(*this, time_.process_of(l), who);
 }
 
 task<stock_totals> model_rows::count_stock(loop&, time_point) {
+  is_counted_ = true;
   stock_totals all;
   for (const auto& [key, each] : rows_) {
     all.commits += each.commits;

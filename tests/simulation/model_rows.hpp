@@ -32,6 +32,8 @@ class model_rows final : public driver {
     const process* locked_by = nullptr;
   };
 
+  void end_transaction(const std::map<std::uint32_t, row>& changes, bool is_stored,
+                       bool is_acknowledged);
   bool strikes(const char* defect) { return random_.uniform01() < settings_.value(defect, 0.0); }
 
   scheduler& time_;
@@ -39,6 +41,8 @@ class model_rows final : public driver {
   const std::uint64_t stock_;
   stats::random_source random_;
   std::map<std::uint32_t, row> rows_;
+  time_point free_at_{};
+  bool is_counted_ = false;
   std::vector<std::pair<time_point, json>> commits_;
 };
 

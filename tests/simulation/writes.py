@@ -1,7 +1,8 @@
 """Jobs that write, against the commits that a model database saw.
 
 The database takes `rtt` for a statement and `commit` for a commit. A share of its writes may fail
-(`errors`). A share of its commits may get no reply (`lost_replies`), or vanish (`forgets`).
+(`errors`). A share of its commits may get no reply (`lost_replies`), vanish (`forgets`), or end
+after the client has given up (`late_commits`). A `serial` database commits one transaction at a time.
 """
 from collections import Counter
 
@@ -20,7 +21,7 @@ def draw_case(draw, seed):
         job["load"]["think"] = "10ms"  # it would spin once the stock is sold
     database = {"rtt": draw.choice([0.0003, 0.002]), "commit": draw.choice([0.001, 0.005, 0.03])}
     if seed % 4 == 1:
-        database[draw.choice(["errors", "lost_replies", "forgets"])] = draw.choice([0.02, 0.3, 1])
+        database[draw.choice(["errors", "lost_replies", "forgets", "late_commits"])] = draw.choice([0.02, 0.3, 1])
     elif seed % 8 == 2:
         lock["defect"] = {"kind": "two_holders", "scope": "all", "victims": [], "rate": 0.3,
                           "start": 0, "end": NEVER}
@@ -29,7 +30,8 @@ def draw_case(draw, seed):
         database["commit"] = 0.8
     elif seed % 4 == 3 and "burst" not in job["load"]:
         pause = {"do": "pause", "who": "holder", "at": "500ms", "for": "4s"}
-        job.update(faults=[draw.choice([pause, draw_fault(draw)])], participants=job["load"]["instances"])
+        kill = {"do": "kill", "who": "holder", "at": "1400ms"}
+        job.update(faults=[draw.choice([pause, kill, draw_fault(draw)])], participants=job["load"]["instances"])
     return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock}, database=database)
 
 
@@ -50,12 +52,16 @@ def check_losses(case, run, commits):
     writes, resource = run["writes"], case.job["resource"]
     overwritten, sales = true_losses(commits)
     forgotten = updates(acknowledged=True, stored=False)
+    excused = writes["overwritten_in_doubt"]
+    if excused > updates(acknowledged=False, stored=True) + 2 * run["safety"]["orphaned"]["holds"]:
+        yield f"excuse: {excused} updates were not in doubt"
+    overwritten -= excused
     if writes["lost_updates"] != overwritten + forgotten:
         yield f"lost: {writes['lost_updates']}, but {overwritten} overwritten and {forgotten} forgotten"
-    if writes["doubtful_updates"] != updates(acknowledged=False):
+    if writes["doubtful_updates"] != updates(acknowledged=False) and "late_commits" not in case.database:
         yield f"doubt: {writes['doubtful_updates']}, but {updates(acknowledged=False)} had no reply"
     oversold = sum(max(0, count - resource["stock"]) for count in sales.values())
-    if resource["stock"] and not oversold <= writes["oversold"] <= oversold + forgotten:
+    if resource["stock"] and not oversold - excused <= writes["oversold"] <= oversold + forgotten:
         yield f"oversold: {writes['oversold']} instead of {oversold}"
     has_overlap = run["safety"]["certain_violations"] + run["safety"]["stale_tokens"] > 0
     is_healthy = not case.locks[LOCK]["defect"] and "faults" not in case.job
@@ -100,6 +106,25 @@ def check_numbers(case, run, record):
             yield f"latency: the operation takes {whole} ns, but its parts {parts}"
 
 
+def check_load(case, run, record):
+    """Stages, latencies and advice must be about the writes too."""
+    writes, counts, load = run["writes"], run["writes"]["counts"], case.job["load"]
+    if writes["operation"]["granted"] != counts["committed"]:
+        yield "sold out: such attempts dilute the latency"
+    staged = sum((s["success_rate"] or 0) * (s["attempts"] + s["dropped"]) for s in run["stages"])
+    if run["stages"] and round(staged) != counts["committed"] + counts["sold_out"]:
+        yield f"stages: {staged} successes, but {counts}"
+    if sum(s["tps"] * s["length_s"] for s in run["stages"]) > counts["committed"] + 0.5:
+        yield f"stages: their TPS exceeds {counts}"
+    bottleneck = run["verdict"]["bottleneck"] or {}
+    if (run["success_rate"] or 0) < 0.9 and bottleneck.get("message", {}).get("id") == "bottleneck_none":
+        yield f"bottleneck: none with {counts}"
+    clients = record["instances"] * record["clients"]
+    first = list(dict.fromkeys(call[1] for call in record["calls"] if call[1] < clients))[:record["instances"]]
+    if "rate" in load and len({client // record["clients"] for client in first}) < len(first):
+        yield f"balance: the first arrivals went to the clients {first}"
+
+
 def play_run(draw, seed, play):
     case = draw_case(draw, seed)
     played = play(case)
@@ -110,12 +135,17 @@ def play_run(draw, seed, play):
     problems = list(check_losses(case, run, record["commits"]))
     if "faults" not in case.job:
         problems += check_numbers(case, run, record)
+        problems += check_load(case, run, record)
+    elif case.job["faults"][0]["do"] == "kill" and case.job["faults"][0]["who"] == "holder":
+        commits = sum(0 <= c["at"] < record["window"] for c in record["commits"])
+        if abs(run["tps"] * run["writes"]["selling_s"] - commits) > 3 + 0.01 * commits:
+            problems.append(f"death: {run['tps']} TPS, but {commits} commits")
     seen = {**run["writes"]["counts"], **{name: run["writes"][name] for name in ("lost_updates", "oversold")}}
     return problems, [name for name, count in seen.items() if count]
 
 
 def play_capacity(draw, seed, play):
-    """Every request needs the same keys, so their time under the lock decides the answer."""
+    """All requests take turns on the same keys or in the database, which decides the answer."""
     lock = {**draw_lock(draw), "rtt": 0.0004, "service": 0.00002, "order": "fifo"}
     database = {"rtt": 0.0003, "commit": draw.choice([0.005, 0.03]), "errors": 0.2 * (seed % 7 == 6)}
     job = {"load": {"loop": "poisson", "rate": "10/s", "instances": 2}, "hold": "1ms", "wait": "2s",
@@ -126,8 +156,12 @@ def play_capacity(draw, seed, play):
         job["hold"] = ms(database["commit"] + 0.002)
         del job["resource"]
     share = draw.choice([0.3, 2.5])
+    if seed % 6 == 3:  # only the database limits it, and many clients can wait there
+        job["keys"], database["serial"], share = "uniform(100000)", True, draw.choice([0.3, 1.9])
     arguments = ["capacity", "job.yaml", *TARGET, "--lock", LOCK, "--slo", "p99<500ms",
                  "--want", f"{share / (database['commit'] + 0.003):.0f}/s"]
+    if "serial" in database:
+        arguments += ["--clients", "1000"]
     played = play(Case("capacity", seed, arguments, job, {LOCK: lock}, database=database))
     study = played.saved("capacity.json")
     if not study:
