@@ -76,7 +76,7 @@ struct worker::client_slot {
   actor who;
   signal called;  // open loops: `next` is due, or the run is over
   std::optional<due> next;
-  std::uint64_t rank;  // in a ramp, which adds clients to the instances in turn
+  std::uint64_t rank;  // the order in which clients get load, with the instances taking turns
 };
 
 worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
@@ -426,6 +426,7 @@ task<time_point> worker::wait_for_stage(client_slot& s, time_point ready) {
 // Calls a client for every arrival of the schedule, at its intended time and never earlier.
 task<void> worker::dispatch() {
   for (const auto& s : slots_) idle_.push_back(s.get());
+  std::ranges::sort(idle_, {}, &client_slot::rank);
   const bool is_paced = setup_.window.is_paced();
   pace::arrivals plan(setup_.job, mine_, is_paced);
   pace::playback playing(start_, is_paced ? setup_.window.speed.load() : 1);
