@@ -96,6 +96,7 @@ class lockless_rows final : public Session, public row_session {
     const outcome<std::uint64_t> end = co_await run(r, first);
     if (end.in_doubt() && !sells) co_return refusal::unavailable;
     if (!end.done()) co_return end.without_value<grant>();
+    if (sells && end.value() == 0 && items_ == items_in(0)) co_return refusal::conflict;
     // The atomic update reveals only whether an item was left.
     const std::uint64_t sold = !sells ? end.value() : end.value() == 0 ? items_ : 0;
     pending_[r.client] = {.what = update_, .condition = sold};

@@ -614,6 +614,24 @@ constexpr auto sentences = std::to_array<sentence>({
              "a hot row: on average, {} updates of one row were queuing in the database. Split "
              "that row",
              "热点行：平均有 {} 个对同一行的更新在数据库中排队。请拆分该行"},
+    sentence{"bottleneck_sold_out",
+             "the stock: most attempts found their row sold out",
+             "库存：大多数尝试发现该行已售罄"},
+    sentence{"bottleneck_not_committed",
+             "not the lock: {} holders could not commit their write",
+             "不在锁：{} 个持有者未能提交写入"},
+    sentence{"bottleneck_stage_clients",
+             "too few clients: on average, stages of up to {} saturated nothing. Raise their "
+             "targets for more TPS",
+             "客户端太少：最多 {} 个客户端的各阶段平均而言未使任何资源饱和。提高阶段目标可"
+             "提高吞吐量"},
+    sentence{"verdict_late_commits",
+             "{} of the commits in doubt may have ended after the release, because that many "
+             "updates were overwritten",
+             "有 {} 次结果未知的提交可能在释放锁之后才完成，因为同样多的更新被覆盖"},
+    sentence{"table_sold_out",
+             "TPS, latency and retries leave out the attempts that found their row sold out",
+             "TPS、延迟和重试次数不包括发现已售罄的尝试"},
     sentence{"bottleneck_write",
              "the write: attempts spent {} % of their time in the resource's database, {} each",
              "写入：尝试有 {} % 的时间花在资源数据库上，每次 {}"},

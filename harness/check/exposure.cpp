@@ -56,7 +56,8 @@ void exposure::began(const event& e) {
   if (!looks_) return;
   if (requests_[e.client].place != none) leave(e.client);  // a cut history may lack the end
   std::vector<std::uint32_t>& under_way = keys_[e.key].under_way;
-  requests_[e.client] = {e.key, static_cast<std::uint32_t>(under_way.size()), false, e.shared};
+  requests_[e.client] = {e.key, static_cast<std::uint32_t>(under_way.size()), false, e.shared,
+                         e.at_ns};
   under_way.push_back(e.client);
 }
 
@@ -77,7 +78,12 @@ void exposure::refused(const event& e) {
 void exposure::ended(const event& e) {
   if (!looks_) return;
   leave(e.client);
-  if (e.guarded && !keys_[e.key].under_way.empty()) ++chances_;
+  if (!e.guarded || !e.lasted) return;
+  const auto began_meanwhile = [&](std::uint32_t other) {
+    const std::int64_t began_ns = requests_[other].began_ns;
+    return began_ns >= requests_[e.client].began_ns && began_ns < e.at_ns - e.excluded_ns();
+  };
+  if (std::ranges::any_of(keys_[e.key].under_way, began_meanwhile)) ++chances_;
 }
 
 void exposure::granted(const event& e) {

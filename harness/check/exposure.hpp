@@ -16,7 +16,8 @@
 // at its release, and only if it was not cut short.
 //
 // Of an optimistic lock, a chance is a commit that met another one: refused for a conflict, or
-// wrongly done. In a job that writes, so is a commit during another attempt on its row.
+// wrongly done. In a job that writes, so is a commit if another attempt on its row began before
+// its last read or its atomic update returned.
 //
 // Reads the events in order of time, each before `exclusion` does or after; touches one key per
 // event, and each request at most twice.
@@ -74,6 +75,7 @@ class exposure {
     std::uint32_t place = none;  // in the key's `under_way`
     bool counted = false;
     bool shared = false;
+    std::int64_t began_ns = 0;
   };
 
   bool taken_by_others(const key_state& key, std::uint32_t client) const;

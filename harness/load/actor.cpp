@@ -202,7 +202,7 @@ request actor::ask() {
     ask_for_next_key();
   } else {
     if (step_ > 1) asked_ = current_time();
-    if (counted_) ++stage_.recorder.current().writes.retries;
+    ++retries_;
   }
   request r = make_request(step_ > 1 ? std::max(sent_ + plan_.wait, current_time() + time_for_a_try)
                                      : sent_ + plan_.wait);
@@ -367,6 +367,7 @@ bool actor::committed(const outcome<nothing>& answer) {
     if (plan_.writes) commit_ended(answer);
     check::event e = event_of(check::event_kind::committed, now, version_);
     e.guarded = plan_.writes;
+    e.lasted = write_ == write_ending::committed;
     e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(since_read.count(), UINT32_MAX));
     stage_.log.note(logged_, e);
     waiting_ = false;

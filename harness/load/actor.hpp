@@ -218,6 +218,7 @@ class actor final : public client {
   std::optional<write_ending> write_;  // unset while the transaction is open
   time_point row_call_sent_;
   duration in_row_calls_{};
+  std::uint64_t retries_ = 0;  // since count_write()
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;

@@ -142,8 +142,7 @@ task<bool> actor::write_rows() {
 }
 
 task<void> actor::commit_rows() {
-  row_call_sent_ = current_time();
-  const request r = prompt_request(plan_.key, row_call_sent_);
+  const request r = row_request().follow_up();
   const auto answer = co_await rows_->commit(r);
   commit_ended(answer);
   row_call_ended(answer);
@@ -158,6 +157,9 @@ task<void> actor::finish_update() {
 void actor::count_write() {
   write_totals& totals = stage_.recorder.current().writes;
   if (ending_ == ending::doubt && stage_.lock_has.has(feature::optimistic)) ++totals.doubtful_rows;
+  const bool is_sold_out = ending_ == ending::granted && write_ == write_ending::sold_out;
+  if (counted_ && !is_sold_out) totals.retries += retries_;
+  retries_ = 0;
   if (ending_ != ending::granted) return;
   invariant(write_.has_value(), "the workload has finished the update");
   const write_ending how = write_.value_or(write_ending::failed);
@@ -171,12 +173,22 @@ void actor::count_write() {
   }
   if (!counted_) return;
   totals.endings.count(how);
-  if (stage_.has_own_rows) in_row_calls_ += finished_ - release_sent_;
-  if (how != write_ending::sold_out) totals.call_times().record(in_row_calls_.count());
+
   if (stage_.mix.is_mixed())
     stage_.recorder.current().of_operation(plan_.operation).writes.count(how);
   const duration took = finished_ - intended_ - pipe_;
-  if (how == write_ending::committed || how == write_ending::sold_out) {
+  const bool is_commit = how == write_ending::committed;
+  if (!stage_.job.stages.empty()) {
+    const std::int64_t due_ns =
+        to_ns(intended_) - stage_.window.start_ns.load(std::memory_order_relaxed);
+    totals.finished.push_back(
+        {{due_ns, took.count(), is_commit || is_sold_out, 1, how == write_ending::rejected},
+         is_commit});
+  }
+  if (is_sold_out) return;
+  if (stage_.has_own_rows) in_row_calls_ += finished_ - release_sent_;
+  totals.call_times().record(in_row_calls_.count());
+  if (is_commit) {
     totals.operation_times().record(took.count());
   } else {
     totals.failed.record(took.count(), how == write_ending::rejected);

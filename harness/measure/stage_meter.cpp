@@ -46,7 +46,7 @@ stage_meter::stage* stage_meter::started_by(duration at) {
   return next == stages_.begin() ? nullptr : &*std::prev(next);
 }
 
-void stage_meter::see(const finished_attempt& attempt) {
+void stage_meter::see(const finished_attempt& attempt, bool counts_for_tps) {
   const duration due{attempt.due_ns};
   stage* const own = started_by(due);
   if (own == nullptr) return;
@@ -54,7 +54,7 @@ void stage_meter::see(const finished_attempt& attempt) {
     own->responses.record(attempt.took_ns, attempt.count);
     const duration granted = due + duration{std::max<std::int64_t>(attempt.took_ns, 0)};
     stage& during = *started_by(granted);
-    if (granted < during.offered.start + during.offered.length) {
+    if (counts_for_tps && granted < during.offered.start + during.offered.length) {
       during.grants_during += attempt.count;
     }
   } else {

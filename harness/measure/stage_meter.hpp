@@ -37,7 +37,7 @@ class stage_meter {
   // For a paced run: the rate changes now. A rate of 0 ends the current stage.
   void change_rate(duration now, double per_s);
 
-  void see(const finished_attempt& attempt);
+  void see(const finished_attempt& attempt, bool counts_for_tps = true);
   void count_dropped(duration at, std::uint64_t count);
 
   // The stages that started before `end`.

@@ -7,7 +7,9 @@
 #include <numeric>
 #include <optional>
 #include <string_view>
+#include <vector>
 
+#include "harness/measure/pacer.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
 
@@ -44,11 +46,17 @@ struct write_tally {
   }
 };
 
+struct finished_write {
+  finished_attempt whole;  // `granted` means successful
+  bool is_commit = false;
+};
+
 struct write_totals {
-  // Of counted attempts.
+  // Of counted attempts. The times and retries leave out those that found their row sold out.
   write_tally endings;
+  std::vector<finished_write> finished;  // only in an interval of a job with stages
   std::optional<stats::histogram>
-      operation;                 // from the intended start to the end of a successful one
+      operation;                 // from the intended start to the end of a committed one
   stats::failed_times failed{};  // the same for the other granted ones
   std::uint64_t retries = 0;
   std::optional<stats::histogram> calls;  // the time of each to read, write and commit
@@ -67,6 +75,7 @@ struct write_totals {
 
   void merge(const write_totals& other) {
     endings.merge(other.endings);
+    finished.insert(finished.end(), other.finished.begin(), other.finished.end());
     if (other.operation) operation_times().merge(*other.operation);
     failed.merge(other.failed);
     retries += other.retries;

@@ -126,7 +126,7 @@ void add_special_attempts(family_builder& p, const moment& m) {
     for (std::size_t i = 0; i < run::write_ending_names.size(); ++i)
       p.add({{"outcome", std::string(run::write_ending_names.at(i))}}, writes.endings.counts.at(i));
     p.histogram("lockmark_write_duration_seconds",
-                "Time from the scheduled start of a successful attempt until it has committed and "
+                "Time from the scheduled start of an attempt until it has committed and "
                 "released.");
     p.add({}, writes.operation_times());
   }

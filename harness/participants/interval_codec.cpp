@@ -239,6 +239,9 @@ void pass_writes(Bytes& bytes, Interval& i) {
   const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
   auto& w = i.writes;
   std::apply(numbers, w.endings.counts);
+  pass_list(bytes, w.finished, [&](auto& f) {
+    numbers(f.whole.due_ns, f.whole.took_ns, f.whole.granted, f.whole.refused, f.is_commit);
+  });
   for (auto& o : i.operations) std::apply(numbers, o.writes.counts);
   for (auto* times : {&w.operation, &w.calls, &w.failed.refused, &w.failed.others})
     pass(bytes, *times);

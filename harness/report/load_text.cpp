@@ -21,7 +21,7 @@ json optional_field(const json& content, const char* path) {
   return content.contains(at) ? content.at(at) : json();
 }
 
-json stage_data(const json& stage) {
+json stage_data(const json& stage, bool writes) {
   const double at_s = stage.at("at_s");
   const std::string to = rate_text(stage.at("to_per_s").get<double>());
   const bool is_ramp = stage.at("from_per_s") != stage.at("to_per_s");
@@ -63,13 +63,14 @@ json stage_data(const json& stage) {
   data["note"] = note;
   const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
   data["text"] = with_plain_numbers(
-      fmt::format("{}: {}{}, granted {}, success {}, p50 {}, p99 {}{}{}", part("period"),
-                  stage.contains("to_clients") ? "" : "offered ", part("offered"), part("granted"),
-                  part("success"), part("p50"), part("p99"), note.empty() ? "" : "; ", note));
+      fmt::format("{}: {}{}, {} {}, success {}, p50 {}, p99 {}{}{}", part("period"),
+                  stage.contains("to_clients") ? "" : "offered ", part("offered"),
+                  writes ? "committed" : "granted", part("granted"), part("success"), part("p50"),
+                  part("p99"), note.empty() ? "" : "; ", note));
   return data;
 }
 
-json operation_data(const operation_row& o) {
+json operation_data(const operation_row& o, bool writes) {
   const auto cell = [](const char* figure, const reading& r) {
     return cell_text(known_figure(figure), r);
   };
@@ -80,8 +81,8 @@ json operation_data(const operation_row& o) {
             {"p50", cell("p50", o.p50)},
             {"p99", cell("p99", o.p99)}};
   std::string text =
-      fmt::format("{}: {} of {} granted", o.name, cell("success_rate", o.success_rate),
-                  with_plain_numbers(cell("samples", o.samples)));
+      fmt::format("{}: {} of {} {}", o.name, cell("success_rate", o.success_rate),
+                  with_plain_numbers(cell("samples", o.samples)), writes ? "succeeded" : "granted");
   if (o.p50.value) text += ", p50 " + cell("p50", o.p50);
   if (o.p99.value) text += ", p99 " + cell("p99", o.p99);
   if (o.p50.refused && o.granted_p50.value) {
@@ -106,6 +107,8 @@ json writes_text(const json& writes) {
                         std::max(count_of(writes.at("stored_updates")),
                                  count_of(writes.at("acknowledged_updates"))));
   }
+  if (const auto late = count_of(writes.at("overwritten_in_doubt")); late > 0)
+    text += fmt::format(", and {} overwritten while commits were in doubt", late);
   if (!writes.at("oversold").is_null()) text += ", " + shown(writes.at("oversold")) + " oversold";
   return text;
 }
@@ -121,6 +124,8 @@ json operation_text(const json& content) {
   }
   if (const json& ns = look(content, {"writes", "write_p50_ns"}); !ns.is_null())
     parts.push_back("write p50 " + shown_time(ns));
+  if (const json& ns = look(content, {"writes", "pool_wait_mean_ns"}); real_of(ns) > 0)
+    parts.push_back(shown_time(ns) + " on average for a database connection");
   if (const double each = real_of(look(content, {"writes", "retries_per_attempt"})); each > 0)
     parts.push_back(fmt::format("{:.2f} retries each", each));
   return joined(parts);
@@ -153,7 +158,7 @@ json load_data(const json& content) {
             {"deadlock_text", optional_field(content, "/deadlocks/text")},
             {"pool_wait", nullptr}};
   for (const operation_row& o : operation_rows(content)) {
-    data["operation_lines"].push_back(operation_data(o));
+    data["operation_lines"].push_back(operation_data(o, !data["writes_text"].is_null()));
     data["operation_lines"].back()["first"] = data["operation_lines"].size() == 1;
   }
   if (json& trace = data["replayed"]; trace.is_object()) {
@@ -164,7 +169,7 @@ json load_data(const json& content) {
     trace["hottest"] = std::move(hottest);
   }
   for (const json& stage : optional_field(content, "/stages")) {
-    data["stage_lines"].push_back(stage_data(stage));
+    data["stage_lines"].push_back(stage_data(stage, !data["writes_text"].is_null()));
     data["stage_lines"].back()["first"] = data["stage_lines"].size() == 1;
   }
   if (json pool = optional_field(content, "/durations/pool_wait");

@@ -180,6 +180,11 @@ row read_row(const json& content) {
   }
   r.connections = run.value("connections", "auto");
   r.clients = whole_count(run.at("instances")) * whole_count(run.at("clients_per_instance"));
+  std::uint64_t most_in_ramp = 0;
+  for (const json& stage : look(content, {"stages"}))
+    most_in_ramp = std::max({most_in_ramp, count_of(look(stage, {"from_clients"})),
+                             count_of(look(stage, {"to_clients"}))});
+  if (most_in_ramp > 0) r.clients = most_in_ramp;
   r.has_one_client_per_instance = run.at("clients_per_instance") == 1;
   r.busy = utilization_of(content);
   read_writes(look(content, {"writes"}), r);

@@ -18,6 +18,10 @@ double total_ns(const result& r, series s) {
 }
 
 cause too_few_clients(const result& r) {
+  if (r.job.ramps_clients())
+    return {cause_kind::clients,
+            {"bottleneck_stage_clients", {fmt::to_string(config::stages_of(r.job).most_clients())}},
+            resource::clients};
   return {cause_kind::clients,
           {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}},
           resource::clients};
@@ -148,6 +152,10 @@ std::optional<cause> unindexed_rows(const result& r) {
 
 cause without_saturation(const result& r, const wait_analysis& waits) {
   const bool has_kept_up = r.job.arrives_by_rate() && !r.verdict.saturated;
+  if (const auto failed = r.totals.writes.endings.unsuccessful();
+      100 * failed >= r.attempts() && failed > 0) {
+    return {cause_kind::unknown, {"bottleneck_not_committed", {fmt::to_string(failed)}}};
+  }
   if (fails_without_overload(r)) {
     return {has_kept_up ? cause_kind::none : cause_kind::unknown,
             {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};

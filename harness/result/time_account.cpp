@@ -176,6 +176,10 @@ class accountant {
     }
     if (2 * explained_ns > all_ns) return;
     std::optional<cause> slow = waits_.slow_call();
+    const auto& writes = r_.totals.writes.calls;
+    if (!slow && !queues_for_keys_ && r_.rows.place != row_place::second_target && writes &&
+        static_cast<double>(writes->min_ns()) > slow_tail_ns)
+      slow = find_slow_writes(r_, waits_.busy_ns());
     const bool has_kept_up =
         r_.job.arrives_by_rate() && !r_.verdict.saturated && r_.totals.counts.not_granted() == 0;
     if (has(finding_type::starved) && !slow && !has_kept_up) return book_starvation();
@@ -207,8 +211,16 @@ class accountant {
   }
 
   void book_writes() {
-    if (r_.job.arrives_by_rate() && !r_.verdict.saturated) return;
-    if (const auto slow = find_slow_writes(r_, waits_.busy_ns())) book_on_keys(*slow, slow->ns);
+    const std::optional<cause> slow = find_slow_writes(r_, waits_.busy_ns());
+    if (!slow || r_.rows.place != row_place::second_target) return;
+    const write_totals& w = r_.totals.writes;
+    const bool writes_queue =
+        slow->kind == cause_kind::pool || w.endings[write_ending::timed_out] > 0 ||
+        (w.calls &&
+         w.calls->mean_ns() >
+             std::max(slow_tail_ns, slow_tail_factor * static_cast<double>(w.calls->min_ns())));
+    if (!r_.job.arrives_by_rate() || r_.verdict.saturated || writes_queue)
+      book_on_keys(*slow, slow->ns);
   }
 
   void book_queues() {
@@ -274,6 +286,8 @@ time_account account_for_time(const result& r) {
   if (r.window_ns <= 0) return account;
   if (client_hangs(r)) {
     account.named.push_back({cause_kind::hang, {"bottleneck_hang", {}}, resource::outage});
+  } else if (const std::optional<cause> sold_out = find_sell_out(r)) {
+    account.named.push_back(*sold_out);
   } else if (r.job.is_standby()) {
     return account;
   } else if (r.totals.counts.answered() > 0 && (r.job.burst == 0 || r.faults.empty())) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/base/lists.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/result/json_values.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"
@@ -12,6 +13,8 @@ namespace {
 
 struct stock_audit {
   std::uint64_t overwritten = 0;
+  std::uint64_t overwritten_in_doubt = 0;  // not among those, because no client relied on them
+  std::uint64_t unreported = 0;            // by participants that died
   std::uint64_t missing =
       0;  // acknowledged, but not in the database; commits in doubt may hide more
   std::uint64_t unexplained = 0;  // in the database, but neither acknowledged nor in doubt
@@ -24,14 +27,19 @@ struct stock_audit {
     const write_totals& told = r.totals.writes;
     overwritten = excess(rows.commits, rows.sold);
     missing = excess(told.acknowledged_rows, rows.commits);
-    oversold = rows.oversold;
+    // A commit can end after its client has timed out or died, and so after the release.
+    const std::uint64_t in_doubt =
+        told.doubtful_rows + (r.found.orphaned * config::most_keys_per_attempt(r.job));
+    overwritten_in_doubt =
+        std::min({overwritten, in_doubt, excess(rows.commits, told.acknowledged_rows)});
+    overwritten -= overwritten_in_doubt;
+    oversold = excess(rows.oversold, overwritten_in_doubt);
     if (r.job.stock > 0 && told.acknowledged_rows / r.job.key_count() >= r.job.stock)
       oversold = std::max(oversold, told.acknowledged_rows - (r.job.stock * r.job.key_count()));
-    // A participant that died has not reported its last commits.
-    const bool knows_all = r.absent_share <= 0 && r.how == ending::complete;
+    const std::uint64_t unknown = excess(rows.commits, told.acknowledged_rows + told.doubtful_rows);
+    unreported = r.absent_share > 0 ? unknown : 0;
     unexplained =
-        excess(rows.sold, rows.commits) +
-        (knows_all ? excess(rows.commits, told.acknowledged_rows + told.doubtful_rows) : 0);
+        excess(rows.sold, rows.commits) + (r.how == ending::complete ? unknown - unreported : 0);
   }
 
   std::uint64_t lost() const { return overwritten + missing; }
@@ -59,6 +67,8 @@ json operation_quantiles(const result& r) {
 
 void judge_writes(result& r) {
   const stock_audit audit(r);
+  r.totals.writes.commits += static_cast<std::uint64_t>(static_cast<double>(audit.unreported) /
+                                                        config::mean_keys_per_attempt(r.job));
   r.found.lost_updates += r.rows.is_control ? audit.missing : audit.lost();
   if (audit.unexplained > 0)
     r.shortfalls.push_back({"writes_unexplained", {fmt::to_string(audit.unexplained)}});
@@ -74,8 +84,14 @@ std::optional<message> why_writes_untested(const result& r) {
 
 double selling_time_s(const result& r) {
   const write_totals& w = r.totals.writes;
-  if (w.endings[write_ending::sold_out] == 0 || w.commits == 0) return r.window_s();
+  if (w.endings[write_ending::sold_out] == 0 || w.last_commit_ns == 0) return r.window_s();
   return to_seconds(duration{w.last_commit_ns - r.window_start_ns});
+}
+
+std::optional<cause> find_sell_out(const result& r) {
+  if (r.job.burst > 0 || 2 * r.totals.writes.endings[write_ending::sold_out] <= r.attempts())
+    return std::nullopt;
+  return cause{cause_kind::none, {"bottleneck_sold_out", {}}, resource::keys};
 }
 
 std::optional<cause> find_hot_row(const result& r) {
@@ -95,7 +111,11 @@ std::optional<cause> find_hot_row(const result& r) {
 
 std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
   const write_totals& w = r.totals.writes;
-  if (!w.calls || r.rows.place != row_place::second_target) return std::nullopt;
+  if (!w.calls) return std::nullopt;
+  // A commit after the release is not part of the time under the lock.
+  if (w.operation)
+    busy_ns = std::max(
+        busy_ns, static_cast<double>(w.operation->sum_ns() - r.totals[series::queue_lag].sum_ns()));
   const auto ns = static_cast<double>(w.calls->sum_ns());
   const auto pool_ns = static_cast<double>(w.pool_wait_ns);
   if (ns < notable_queue_share * busy_ns) return std::nullopt;
@@ -129,15 +149,19 @@ json writes_section(const result& r) {
           {"stock", r.job.stock > 0 ? json(r.job.stock) : json()},
           {"counts", std::move(counts)},
           {"selling_s", selling_time_s(r)},
-          {"retries_per_attempt", hides_retries ? json()
-                                                : ratio(static_cast<double>(w.retries),
-                                                        static_cast<double>(r.attempts()))},
+          {"retries_per_attempt",
+           hides_retries
+               ? json()
+               : ratio(static_cast<double>(w.retries),
+                       static_cast<double>(r.attempts() - w.endings[write_ending::sold_out]))},
           {"write_p50_ns", has_calls ? json(w.calls->value_at_quantile(0.5)) : json()},
+          {"pool_wait_mean_ns", has_calls ? json(w.pool_wait_ns / w.calls->count()) : json()},
           {"operation", operation_quantiles(r)},
           {"acknowledged_updates", w.acknowledged_rows},
           {"doubtful_updates", w.doubtful_rows},
           {"stored_updates", if_counted(r.rows.counted.value_or(stock_totals{}).commits)},
           {"lost_updates", if_counted(audit.lost())},
+          {"overwritten_in_doubt", if_counted(audit.overwritten_in_doubt)},
           {"oversold", r.job.stock > 0 ? if_counted(audit.oversold) : json()},
           {"message", audit.lost() > 0 ? message_json(describe_losses(r, audit)) : json()},
           {"server", std::move(server)}};

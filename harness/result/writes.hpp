@@ -8,7 +8,8 @@
 
 namespace lockmark::run {
 
-// Adds the lost updates to the run's findings, except those that a control expects.
+// Adds the lost updates to the run's findings, except those that a control expects. Adds the last
+// commits of dead participants, which only the database knows, to the throughput.
 void judge_writes(result& r);
 
 // Why the rows cannot show that the lock held; nothing if they can.
@@ -16,6 +17,9 @@ std::optional<message> why_writes_untested(const result& r);
 
 // The time in which the stock was being sold: the window, or less if it ran out.
 double selling_time_s(const result& r);
+
+// If most attempts found nothing to buy, their time says little about the writes.
+std::optional<cause> find_sell_out(const result& r);
 
 // Without a lock, updates queue for their row inside the database, which looks like slow calls.
 std::optional<cause> find_hot_row(const result& r);

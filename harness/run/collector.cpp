@@ -117,6 +117,7 @@ void collector::merge_until(std::int64_t end_ns) {
 
 void collector::take(const interval& whole) {
   totals_.merge(whole);
+  totals_.writes.finished.clear();
   const std::int64_t start_ns = window_.start_ns.load();
   if (whole.end_ns <= start_ns) return;
   const std::int64_t at_ns = std::max<std::int64_t>(0, whole.start_ns - start_ns);

@@ -207,7 +207,8 @@ history_checker::shape run_controller::checked_shape() {
   if (setup_.keys.is_large()) shape.dirty = &setup_.keys.dirty();
   if (job_.stages.empty() && setup_.pacer == nullptr) return shape;
   shape.on_attempt = [this](const finished_attempt& attempt) {
-    stages_.see(attempt);
+    const bool awaits_write = attempt.granted && job_.writes() && setup_.pacer == nullptr;
+    if (!awaits_write) stages_.see(attempt);
     if (setup_.pacer != nullptr) setup_.pacer->see(attempt);
   };
   return shape;
@@ -216,6 +217,7 @@ history_checker::shape run_controller::checked_shape() {
 void run_controller::see_interval(const interval& whole, std::int64_t at_ns) {
   stages_.count_dropped(duration{at_ns + (whole.end_ns - whole.start_ns) / 2},
                         whole.counts[counter::dropped]);
+  for (const finished_write& w : whole.writes.finished) stages_.see(w.whole, w.is_commit);
   if (setup_.pacer != nullptr) setup_.pacer->see(whole, at_ns);
   if (setup_.on_interval) pass_on([&] { setup_.on_interval(whole, at_ns); });
 }
@@ -478,7 +480,7 @@ task<void> run_controller::drain(result& r) {
       (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
   // An attempt that is hurried still has to finish its acquire and its releases, and its reads and
   // writes.
-  const duration last_calls = (job_.writes() ? 6 : 2) *
+  const duration last_calls = (job_.writes() ? 8 : 2) *
                               (patience + pool_allowance_of(job_.connections, job_.longest_wait()));
   awake_time draining(since);
   bool hurried = false;

@@ -50,11 +50,9 @@ task<void> run_controller::count_stock(result& r) {
     const stock_totals before = std::exchange(stock_before_, all);
     r.rows.counted = {all.commits - std::min(all.commits, before.commits),
                       all.sold - std::min(all.sold, before.sold), all.oversold};
-  } catch (const no_server& gone) {
-    r.end_as(ending::server_lost,
-             fmt::format("the rows could not be counted after the load: {}", gone.what()));
   } catch (const std::exception& e) {
-    r.end_as(ending::failed, fmt::format("after the load, {}", e.what()));
+    r.end_as(ending::failed,
+             fmt::format("the rows could not be counted after the load: {}", e.what()));
   }
 }
 

@@ -320,6 +320,8 @@ class run_evidence {
       found_.refute(kind::advisory,
                     {"verdict_timeout_ignored", {std::to_string(count("/late_grants/count"))}});
     }
+    if (const std::uint64_t late = count("/writes/overwritten_in_doubt"); late > 0)
+      found_.refute(kind::advisory, {"verdict_late_commits", {std::to_string(late)}});
     if (at("/writes/control") == true && at("/writes/lost_updates") == 0)
       found_.refute(kind::advisory, {"verdict_blind_control", {}});
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});

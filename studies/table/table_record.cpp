@@ -145,8 +145,7 @@ report::row table_record::merged(const recorded_row& of) const {
     r.sweep = sweep_key + "=" + of.sweep_value;
     // The values of a sweep form one line, even if they add a delay or change an option.
     r.topology = of.target;
-    if (sweep_key.starts_with("options.") || sweep_key == "resource.write")
-      r.implementation = of.implementation;
+    if (sweep_key.starts_with("options.")) r.implementation = of.implementation;
   }
   if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
     r.reasons.push_back({"table_few_samples", {with_separators(preset_samples)}});

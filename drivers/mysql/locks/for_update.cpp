@@ -151,8 +151,9 @@ task<outcome<nothing>> for_update_session::write(const request& r, std::uint64_t
   const answer a = co_await c->query(
       sql::text_of(sql::stock_statement::write, rows_.name(), rows_.key(r.key), sold, 0),
       reply_by(r));
-  if (a.done()) co_return nothing{};
+  if (a.done() && a.affected > 0) co_return nothing{};
   c->drop();  // the release must not commit the attempt's other rows
+  if (a.done()) co_return refusal::conflict;
   co_return failed_write(*c, a);
 }
 

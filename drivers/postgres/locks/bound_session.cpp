@@ -105,7 +105,9 @@ task<outcome<nothing>> bound_session::write(const request& r, std::uint64_t sold
   co_await c.ended(reply_by(r));
   const answer a = c.answered();
   if (!a.done()) co_return failed_write(c, a);
-  co_return nothing{};
+  if (a.affected() > 0) co_return nothing{};
+  c.drop();  // the release must not commit the attempt's other rows
+  co_return refusal::conflict;
 }
 
 void bound_session::send_unlock(connection& c, request r, const statement& end_transaction) const {

@@ -170,6 +170,8 @@ class metrics_layout {
     std::vector<std::string> all{translated(legend, in_)};
     if (const std::string databases = databases_of(rows_); !databases.empty())
       all.push_back(text_of({"table_writes_columns", {databases}}, in_));
+    if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
+      all.push_back(text_of({"table_sold_out", {}}, in_));
     for (const auto& [id, mark] : {std::pair{"table_pipelined_rows", &row::is_pipelined},
                                    std::pair{"table_synced_rows", &row::syncs_to_disk}}) {
       std::vector<std::string> marked;

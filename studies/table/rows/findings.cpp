@@ -285,6 +285,8 @@ void findings::add_notes(layout_parts& to) const {
   std::vector<std::string> modes;
   if (all_write(rows_where(rows_, [](const row*) { return true; })))
     to.notes.push_back(sentence_of({"table_writes", {databases_of(rows_)}}, in_));
+  if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
+    to.notes.push_back(sentence_of({"table_sold_out", {}}, in_));
   if (std::ranges::any_of(rows_, &row::is_control))
     modes.push_back(sentence_of({"table_controls", {}}, in_));
   if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
