@@ -42,7 +42,9 @@ constexpr duration short_block = 200ms;
 
 bool compares_p99(const gate_options& g) {
   return g.compared.empty() ? !g.quick
-                            : std::ranges::count(g.compared, "acquire_p99", gate::typical_name) > 0;
+                            : std::ranges::count(g.compared, "acquire_p99", gate::typical_name) +
+                                      std::ranges::count(g.compared, "operation_p99") >
+                                  0;
 }
 
 bool injects_faults(const gate_options& g, const job_template& job) {
@@ -255,7 +257,8 @@ gate_plan plan_of(gate_options& g) {
   }
   // The p99 of one second is mostly noise, and rests on few attempts.
   const bool is_small_burst = job.burst > 0 && job.burst < samples_for_p99;
-  if ((g.quick || is_small_burst) && g.compared.empty()) plan.left_out = {"acquire_p99"};
+  if ((g.quick || is_small_burst) && g.compared.empty())
+    plan.left_out = {"acquire_p99", "operation_p99"};
   plan.tolerated = tolerances(g.tolerated, job);
   plan.seed = seed_option(g).value_or(std::random_device{}());
   return plan;

@@ -75,6 +75,11 @@ std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
     if (!plan_.metrics.empty() && !m.is_required && !is_named(typical)) continue;
     const std::string bare = typical.substr(typical.find('.') + 1);
     if (std::ranges::count(plan_.left_out, bare) > 0) continue;
+    // A finite stock may not last for enough commits.
+    if (!m.is_required && candidate_.job.job.stock > 0 &&
+        gate::figure_of(m.name).path.starts_with("/writes/") &&
+        std::cmp_less(candidate_.job.job.stock, stats::samples_needed(gate::figure_of(m.name).q)))
+      continue;
     for (const std::string& name : {bare, typical, m.name}) {
       if (plan_.tolerated.contains(name)) m.tolerated = plan_.tolerated.at(name);
     }
@@ -86,6 +91,9 @@ std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
 
 void gate_bench::choose_metrics(const report::recorded_run& baseline,
                                 const report::recorded_run& candidate) {
+  if (report::row_of(candidate).is_control)
+    throw usage_error(
+        "the candidate is a control, which loses updates; compare it with lockmark table");
   const bool by_name = !plan_.metrics.empty();
   metrics_ = candidates_for_comparison();
   drop_rare_operations(metrics_, {&baseline, &candidate}, notes_);
