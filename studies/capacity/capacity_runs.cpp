@@ -84,7 +84,9 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   }
   o.quantiles = stats::estimate_quantiles(r.responses(), r.bootstrap,
                                           capacity::observed_quantiles(objectives), r.job.seed);
-  if (const auto& calls = r.totals.writes.calls)
+  if (r.job.writes() && r.window_ns > 0)
+    o.granted_per_s = static_cast<double>(r.totals.writes.commits) / r.window_s();
+  if (const auto& calls = r.totals.writes.calls; calls && !r.lock_has.has(feature::optimistic))
     o.write_s = to_seconds(duration{calls->value_at_quantile(0.5)});
   o.hold = r.totals[run::series::hold];
   o.release = r.totals[run::series::release];

@@ -193,7 +193,8 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
     case limit_cause::key:
       // The model does not depend on the host, so it can vouch for a disturbed search.
       say(!f.search.blames_host() || d.wanted_per_s > 2 * key_limit_per_s(f.demand),
-          fmt::format("Waiting for busy keys limits it to {}.", at));
+          fmt::format("{} limits it to {}.",
+                      f.what.optimistic ? "Contention for the rows" : "Waiting for busy keys", at));
       break;
     case limit_cause::clients:
       say(full.clients_are_fixed || full.limit == run::resource::pool,

@@ -93,6 +93,7 @@ plan_line servers_line(const findings& f, const deployment& d) {
     line.why +=
         " Each is an independent copy of the measured target with an equal share of the "
         "requests. Replicas add no capacity.";
+    if (f.writes && !f.what.locks_rows) line.why += " Each needs its own database for the rows.";
   }
   line.data["servers"] = line.data["servers_high"] = most;
   line.data["servers_low"] = least;

@@ -62,13 +62,16 @@ std::string keys_text(const key_demand& demand, std::uint64_t busiest) {
 
 std::string workload_text(const config::job& job, const findings& f) {
   const bool is_constant = !f.trace && job.hold.kind == config::distribution::shape::constant;
-  const std::string hold =
-      fmt::format("each holds its {} for {}{}{}",
-                  job.keys_per_attempt > 1 ? counted(job.keys_per_attempt, "key") : "key",
-                  seconds_text(f.demand.mean_hold_s - f.write_s), is_constant ? "" : " on average",
-                  f.write_s > 0 ? " plus a write of " + seconds_text(f.write_s)
-                  : f.writes    ? " and writes"
-                                : "");
+  const std::string hold = fmt::format(
+      "each {} for {}{}{}",
+      f.writes && f.what.optimistic
+          ? "works"
+          : "holds its " +
+                (job.keys_per_attempt > 1 ? counted(job.keys_per_attempt, "key") : "key"),
+      seconds_text(f.demand.mean_hold_s - f.write_s), is_constant ? "" : " on average",
+      f.write_s > 0 ? " plus a write of " + seconds_text(f.write_s)
+      : f.writes    ? " and writes"
+                    : "");
   if (!job.operations.empty()) {
     return fmt::format("requests are a mix of {}{}",
                        joined(config::operations_of(job), &config::operation::name),

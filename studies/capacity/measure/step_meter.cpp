@@ -33,6 +33,14 @@ void add_as_late(std::int64_t attempts, stretches& run) {
   }
 }
 
+// A stable queue that starts empty stays below about the square root of the number of arrivals. An
+// overloaded one grows beyond that and does not drain, unlike the queue after a stall.
+bool keeps_growing(const std::vector<double>& queue, double arrivals) {
+  if (queue.size() < 3) return false;
+  const double at_end = *std::min_element(queue.end() - (std::ssize(queue) / 3), queue.end());
+  return at_end > (1.5 * std::ranges::min(queue)) + std::sqrt(arrivals);
+}
+
 // 0 if there are too few calls to tell.
 double time_without_queue_s(const stats::histogram& calls) {
   constexpr std::int64_t fewest_calls = 15;
@@ -116,6 +124,8 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
   if (middle_ns < from_ns_) return;
   (end_ns < stop_ns_ ? seen_.dropped : left_in_backlog_) += measured.counts[run::counter::dropped];
   failed_writes_ += static_cast<std::int64_t>(measured.writes.endings.unsuccessful());
+  if (const auto& calls = measured.writes.calls)
+    writers_.push_back(step_.rate_per_s * calls->mean_ns() / 1e9);
   if (middle_ns >= stop_ns_) return;
   tries_ += measured.counts[run::counter::tries];
   answers_ += measured.counts.answered();
@@ -152,8 +162,6 @@ std::size_t step_meter::complete_parts() const {
       std::clamp<std::int64_t>((stop_ns_ - from_ns_) / part_ns_, 0, parts_per_step));
 }
 
-// A stable queue that starts empty stays below about the square root of the number of arrivals. An
-// overloaded one grows beyond that and does not drain, unlike the queue after a stall.
 bool step_meter::is_overloaded() const {
   const stretches& run = seen_.against.front();
   std::vector<double> queue;
@@ -165,10 +173,9 @@ bool step_meter::is_overloaded() const {
     queue.push_back(part.waiting * run.part_s * step_.rate_per_s /
                     static_cast<double>(part.attempts));
   }
-  if (queue.size() < fewest_parts) return false;
-  const double at_end =
-      *std::min_element(queue.end() - static_cast<std::ptrdiff_t>(queue.size() / 3), queue.end());
-  return at_end > (1.5 * std::ranges::min(queue)) + std::sqrt(attempts);
+  // Holders that queue in the database have their locks already, so none of them is late.
+  return (queue.size() >= fewest_parts && keeps_growing(queue, attempts)) ||
+         keeps_growing(writers_, attempts);
 }
 
 // Even a stable queue has attempts that the pause drops. They count only after an overload, or if

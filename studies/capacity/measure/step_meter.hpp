@@ -66,6 +66,7 @@ class step_meter {
   stats::histogram loop_lag_;
   std::int64_t failed_ = 0;
   std::int64_t failed_writes_ = 0;  // of granted attempts
+  std::vector<double> writers_;     // the mean number of holders in the database, for each interval
   stats::failed_times failures_;
   std::uint64_t tries_ = 0;
   std::uint64_t answers_ = 0;                  // in the same intervals as the tries
