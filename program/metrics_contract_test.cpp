@@ -98,6 +98,10 @@ metrics_by_name exported(const families& all) {
 
 families of_everything() {
   run::sample_run sample;
+  sample.r.job.write = config::write_mode::locked;
+  sample.r.job.operations = {{"transfer.weight", "1"},
+                             {"transfer.keys", "uniform(4)"},
+                             {"transfer.keys_per_attempt", "2"}};
   sample.r.marks = {{1, 2, "kill_master", ""}};
   families all = of_result(sample.r);
   std::ranges::move(sample_result_families(), std::back_inserter(all));

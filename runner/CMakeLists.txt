@@ -10,7 +10,8 @@ lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
     console/progress.cpp console/terminal.cpp console/wrap.cpp execution/client_sizing.cpp
-    execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp execution/resource.cpp
+    execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp
+    execution/resource.cpp
     execution/recorded_execution.cpp execution/traces.cpp execution/verdict_setup.cpp
     jobs/catalogue.cpp jobs/client_option.cpp jobs/job_difference.cpp jobs/job_template.cpp
     jobs/jobs.cpp jobs/limits.cpp jobs/lock_patterns.cpp jobs/options.cpp jobs/row_labels.cpp

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,26 @@ namespace {
 
 job job_with_stages(const std::string& stages) {
   return parse_job("load:\n  loop: open\n  rate: 10/s\n  stages: " + stages + "\n", "job.yaml");
+}
+
+TEST(load_stages, of_a_closed_loop_have_their_target_of_clients_at_their_end) {
+  std::mt19937_64 random(1);
+  for (int round = 0; round < 50; ++round) {
+    const std::uint64_t up = 1 + (random() % 40);
+    const std::uint64_t down = random() % up;
+    const char* const unit = std::array{"", "clients", " VUs"}.at(random() % 3);
+    const job staged = parse_job(fmt::format("load: {{instances: 3, stages: [{{duration: 2s, "
+                                             "target: {}{}}}, {{duration: 1s, target: {}}}]}}",
+                                             up, unit, down),
+                                 "job.yaml");
+    EXPECT_EQ(parse_job(print_job(staged), "again.yaml"), staged);
+    EXPECT_EQ(staged.clients, (up + 2) / 3);
+    const stage_list list = stages_of(staged);
+    for (std::uint64_t rank = 0; rank < staged.clients_in_all(); ++rank) {
+      EXPECT_EQ(list.next_active(rank, {}).has_value(), rank < up);
+      EXPECT_EQ(list.next_active(rank, list.length()).has_value(), rank < down);
+    }
+  }
 }
 
 TEST(load_stages, ramp_from_the_previous_rate_and_step_with_no_duration) {

@@ -102,7 +102,9 @@ TEST_F(busy_clients, are_limited_by_a_leak_only_if_it_costs_them_attempts) {
 }
 
 TEST_F(busy_clients, have_an_outage_between_stages_only_if_they_were_refused) {
-  r.job.stages["1.target"] = "0/s";
+  const std::string all = std::to_string(r.job.clients_in_all());
+  r.job.stages = {
+      {"1.duration", "0s"}, {"1.target", all}, {"2.duration", "10s"}, {"2.target", all}};
   r.window_ns = 10'000'000'000;
   r.found.longest_gap_ns = 5'000'000'000;
   r.totals.counts[counter::refused_busy] = 10;

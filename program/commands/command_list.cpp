@@ -57,6 +57,7 @@ nlohmann::ordered_json as_json(const lock_kind& lock) {
   nlohmann::ordered_json j;
   j["lock"] = lock.name;
   j["summary"] = lock.summary;
+  j["needs_write"] = lock.rows == row_place::only_rows;
   j["topologies"] = nlohmann::ordered_json::array();
   for (const auto name : lock.topologies | std::views::split(' ')) {
     j["topologies"].push_back(std::string_view(name.begin(), name.end()));

@@ -22,15 +22,17 @@ END
 cat >"$work/sale.lua" <<'END'
 function init()
   local setup = sysbench.sql.driver():connect()
-  setup:query("CREATE OR REPLACE TABLE stock (name VARBINARY(191) PRIMARY KEY, sold BIGINT, commits BIGINT)")
-  setup:query("INSERT INTO stock VALUES ('k0', 0, 0)")
+  setup:query("CREATE OR REPLACE TABLE stock (name VARBINARY(191) PRIMARY KEY, " ..
+    "plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED, sold BIGINT, commits BIGINT)")
+  setup:query("INSERT INTO stock (name, sold, commits) VALUES ('k0', 0, 0)")
 end
 function thread_init()
   link = sysbench.sql.driver():connect()
   link:query("SET autocommit=0")
 end
 function event()
-  local sold = link:query_row("SELECT sold FROM stock WHERE name='k0' FOR UPDATE")
+  local _, sold = link:query_row("/*M! SET STATEMENT max_statement_time=2.000 FOR */ " ..
+    "SELECT @@global.read_only, sold FROM stock WHERE name='k0' FOR UPDATE")
   link:query("UPDATE stock SET sold=" .. (sold + 1) .. ", commits=commits+1 WHERE name='k0'")
   link:query("COMMIT")
 end

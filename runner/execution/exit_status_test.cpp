@@ -125,7 +125,7 @@ TEST(locks_of_the_catalogue, have_versions_that_jobs_ask_for) {
 TEST(locks_of_the_catalogue, have_no_option_twice) {
   const catalogue known;
   for (const lock_kind& kind : known.locks()) {
-    if (kind.name.starts_with("faulty/")) continue;
+    if (kind.name.starts_with("faulty/") || kind.rows == row_place::only_rows) continue;
     std::vector<std::string_view> names;
     for (const lock_option& o : known.lock("faulty/" + std::string(kind.name)).options) {
       EXPECT_EQ(std::ranges::count(names, o.name), 0) << kind.name << " " << o.name;

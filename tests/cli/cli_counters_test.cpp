@@ -103,6 +103,7 @@ std::vector<json> locks_for_servers() {
   const scratch dir;
   std::vector<json> all;
   for (const json& lock : json::parse(run(dir.path(), {"list", "--format", "json"}).out)) {
+    if (lock.at("needs_write") == true) continue;
     const auto name = lock.at("lock").get<std::string>();
     const std::string backend = name.substr(0, name.find('/'));
     if (std::set<std::string>{"redis", "zookeeper", "etcd", "mysql", "postgres"}.contains(

@@ -34,6 +34,7 @@ std::string number() {
 std::vector<std::string> locks_of(const std::string& topology, const fs::path& where) {
   std::vector<std::string> all;
   for (const json& lock : json::parse(run(where, {"list", "--format", "json"}).out)) {
+    if (lock.at("needs_write") == true) continue;
     const auto on = lock.at("topologies").get<std::vector<std::string>>();
     const auto name = lock.at("lock").get<std::string>();
     if (std::ranges::count(on, topology) > 0 && !name.starts_with("exec/")) all.push_back(name);

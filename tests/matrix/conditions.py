@@ -38,7 +38,7 @@ KEYS = {"one": ("one", 1), "several": ("uniform(3)", 1), "two_at_once": ("unifor
 
 def writes_of(lock):
     """The values of resource.write with which the lock must lose nothing, unless it is a control."""
-    if "resource.write" in lock["summary"]:
+    if lock["needs_write"]:
         return ("locked",)
     if "shared mode" in lock["features"]:
         return ("none",)

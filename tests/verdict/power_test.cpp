@@ -191,6 +191,7 @@ class lock_case final : public testing::Test {
 // A lock on servers of this form; Redlock and its kind need their five.
 void add(const catalogue& known, std::string_view form, const std::string& target) {
   for (const lock_kind& lock : known.locks()) {
+    if (lock.rows == row_place::only_rows) continue;
     if (!runs_on(lock, form) || lock.name.starts_with("faulty/")) continue;
     if (lock.name.starts_with("exec/")) continue;  // the same protocols, in other processes
     std::string name(lock.name);

@@ -26,6 +26,7 @@ TEST_P(probe_on, passes_every_built_in_lock) {
   const scratch dir;
   resolved_target where = resolve_target("local:" + GetParam());
   for (const lock_kind& lock : known.locks()) {
+    if (lock.rows == row_place::only_rows) continue;
     if (!runs_on(lock, where.form) || backend_of(lock.name) == "exec") continue;
     SCOPED_TRACE(lock.name);
     run_request request;

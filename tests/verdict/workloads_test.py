@@ -231,7 +231,7 @@ class Quick(Case):
                 (["run", "transfer", "--keys", "one"], "cannot take 2 different keys"),
                 (["run", "transfer", "--set", "workload=mutex"], "takes one key"),
                 (["run", "transfer", "--lock", "memory/optimistic"], "is optimistic"),
-                (["capacity", "mixed", "--slo", "p99<20ms"], "cannot model operations")):
+                (["capacity", "flash_sale", "--slo", "p99<20ms"], "cannot model load.burst")):
             done = self.call(*arguments, "--on", "memory:", "--out", "out")
             self.assertEqual(done.returncode, 2, done.text)
             self.assertIn(expected, done.text)

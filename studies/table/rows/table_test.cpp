@@ -135,12 +135,15 @@ TEST(table, csv) {
             "bound_metrics,connections,reimplementation,sweep,measured,"
             "name,client_file,safety_declared,started_utc,cpu,server_version,client_version,"
             "lockmark_version,grade,headline,command_grade,limits,granted_p50_ns,granted_p99_ns,"
-            "late_grants,refused_metrics,clients,pipelined,syncs_to_disk\r");
+            "late_grants,refused_metrics,clients,pipelined,syncs_to_disk,"
+            "operation_p50_ns,operation_p99_ns,retries,lost_updates,oversold,sold_out,"
+            "rejected_writes,deadlocks,write,control,database\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
-            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,,,\r");
+            ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,,,"
+            ",,,,,,,,,,false,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
@@ -149,7 +152,8 @@ TEST(table, csv) {
       "run has "
       "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
       "redis/setnx,,true,,,,,,undecided,\"UNDECIDED: the run has not ended yet, or was killed\","
-      "undecided,,,,,,,,\r");
+      "undecided,,,,,,,,"
+      ",,,,,,,,,,false,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -183,12 +187,14 @@ TEST(table, json_keys) {
         ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
                     "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
                     "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
-                    "safety_class", "durability", "violations", "valid", "reasons", "bound", "run",
-                    "progress", "errors", "top_error", "top_error_count", "bound_metrics",
-                    "refused_metrics", "connections", "reimplementation", "sweep", "measured",
-                    "name", "client_file", "safety_declared", "started_utc", "cpu",
-                    "server_version", "client_version", "lockmark_version", "grade", "headline",
-                    "clients", "pipelined", "syncs_to_disk", "command_grade"));
+                    "operation_ns", "retries", "lost_updates", "oversold", "sold_out",
+                    "rejected_writes", "deadlocks", "safety_class", "durability", "violations",
+                    "valid", "reasons", "bound", "run", "progress", "errors", "top_error",
+                    "top_error_count", "bound_metrics", "refused_metrics", "connections",
+                    "reimplementation", "sweep", "measured", "name", "client_file",
+                    "safety_declared", "started_utc", "cpu", "server_version", "client_version",
+                    "lockmark_version", "grade", "headline", "clients", "pipelined",
+                    "syncs_to_disk", "write", "control", "database", "command_grade"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
