@@ -625,6 +625,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "targets for more TPS",
              "客户端太少：最多 {} 个客户端的各阶段平均而言未使任何资源饱和。提高阶段目标可"
              "提高吞吐量"},
+    sentence{"verdict_commits_behind",
+             "the commits did not keep up with the arrivals",
+             "提交速度跟不上请求的到达速度"},
     sentence{"verdict_late_commits",
              "{} of the commits in doubt may have ended after the release, because that many "
              "updates were overwritten",

@@ -329,7 +329,7 @@ TEST(shipped_jobs, are_valid_and_explained) {
       "one_client", "open_rate",  "outage",   "partly_open", "read_mostly",
       "reentrant",  "short_wait", "soak",     "uncontended", "many_keys",
       "replay",     "spike",      "peak",     "short_hold",  "transfer",
-      "mixed",      "flash_sale", "standby"};
+      "mixed",      "flash_sale", "standby",  "stock"};
   EXPECT_EQ(names, expected);
 }
 

@@ -6,6 +6,7 @@
 
 #include "harness/result/phrases.hpp"
 #include "harness/result/server_causes.hpp"
+#include "harness/result/writes.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -68,7 +69,8 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
     return is_alike || c.limit == resource::stalls || c.kind >= cause_kind::deadlock ||
            c.kind == cause_kind::hidden_pool;
   };
-  if (tail && std::ranges::none_of(named, covers_tail)) found.tail = tail;
+  const bool is_row_queue = tail && tail->kind == cause_kind::unknown && find_hot_row(r);
+  if (tail && !is_row_queue && std::ranges::none_of(named, covers_tail)) found.tail = tail;
   return found;
 }
 

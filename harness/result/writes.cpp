@@ -55,6 +55,20 @@ message describe_losses(const result& r, const stock_audit& audit) {
   return {is_early ? "writes_lost_early" : "writes_lost", {lost}};
 }
 
+// Whether a queue built up that chance and the length of one operation do not explain. With enough
+// clients, the lock can keep up with the arrivals while the database does not.
+bool commits_fell_behind(const result& r) {
+  const write_totals& w = r.totals.writes;
+  if (!w.operation || r.window_ns <= 0 || !r.job.arrives_by_rate() || r.paced ||
+      !r.job.faults.empty())
+    return false;
+  const auto due = static_cast<double>(w.endings[write_ending::committed]);
+  const double usual_ns = r.totals[series::hold].mean_ns() - (w.calls ? w.calls->mean_ns() : 0) +
+                          static_cast<double>(w.operation->min_ns());
+  const double in_progress = due * std::max(0.0, usual_ns) / static_cast<double>(r.window_ns);
+  return due - static_cast<double>(w.commits) > in_progress + (3 * std::sqrt(due));
+}
+
 json operation_quantiles(const result& r) {
   write_totals w = r.totals.writes;
   w.failed.merge(r.totals.failed_response.times);
@@ -148,6 +162,7 @@ json writes_section(const result& r) {
           {"control", r.rows.is_control},
           {"stock", r.job.stock > 0 ? json(r.job.stock) : json()},
           {"counts", std::move(counts)},
+          {"fell_behind", commits_fell_behind(r)},
           {"selling_s", selling_time_s(r)},
           {"retries_per_attempt",
            hides_retries

@@ -368,6 +368,7 @@ class run_evidence {
                      {success_percent(success.get<double>())}};
     }
     if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
+    if (at("/writes/fell_behind") == true) return message{"verdict_commits_behind", {}};
     if (has_shut_out_client()) return message{"verdict_shut_out", {}};
     return std::nullopt;
   }

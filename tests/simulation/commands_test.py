@@ -38,7 +38,7 @@ class Commands(unittest.TestCase):
         self.assertLessEqual({"lost_updates", "oversold", "sold_out", "rejected", "in_doubt"}, seen.keys())
 
     def test_capacity_with_writes_several_keys_and_mixes(self):
-        self.assertEqual(self.play("write_capacity", range(7)).keys(), {"YES", "NO"})
+        self.assertEqual(self.play("write_capacity", [*range(7), 39]).keys(), {"YES", "NO"})
 
     def test_ramps_of_clients_and_limited_retries(self):
         self.play("shape", range(16))

@@ -47,6 +47,10 @@ class model_rows::connections final : public session, public row_session {
     }
     if (database_.settings_.value("serial", false)) {
       const time_point turn = std::max(database_.free_at_, process_.events.now());
+      if (turn > r.deadline) {
+        co_await process_.events.sleep_until(r.deadline);
+        co_return roll_back(r, refusal::deadline);
+      }
       database_.free_at_ = turn + seconds_in(database_.settings_.at("commit"));
       co_await process_.events.sleep_until(turn);
     }

@@ -32,6 +32,10 @@ def draw_case(draw, seed):
         pause = {"do": "pause", "who": "holder", "at": "500ms", "for": "4s"}
         kill = {"do": "kill", "who": "holder", "at": "1400ms"}
         job.update(faults=[draw.choice([pause, kill, draw_fault(draw)])], participants=job["load"]["instances"])
+    elif seed % 16 == 4:  # the lock keeps up, but the database may not
+        job = {"load": {"loop": "open", "rate": f"{draw.choice([20, 50])}/s", "clients": 500}, "keys": "uniform(50000)",
+               "wait": "30s", "stop": {"duration": "10s"}, "resource": {**job["resource"], "write": "locked", "stock": 0}}
+        database.update(commit=0.03, serial=True)
     return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock}, database=database)
 
 
@@ -116,6 +120,8 @@ def check_load(case, run, record):
         yield f"stages: {staged} successes, but {counts}"
     if sum(s["tps"] * s["length_s"] for s in run["stages"]) > counts["committed"] + 0.5:
         yield f"stages: their TPS exceeds {counts}"
+    if "serial" in case.database and writes["fell_behind"] != (load["rate"] == "50/s"):
+        yield f"overload: {run['conclusion']['headline']} at {load['rate']}"
     bottleneck = run["verdict"]["bottleneck"] or {}
     if (run["success_rate"] or 0) < 0.9 and bottleneck.get("message", {}).get("id") == "bottleneck_none":
         yield f"bottleneck: none with {counts}"

@@ -78,6 +78,8 @@ step_meter::step_meter(const probe& step, std::int64_t start_ns, std::vector<obj
 void step_meter::see_grant(const run::finished_attempt& attempt) {
   const std::int64_t end_ns = attempt.due_ns + attempt.took_ns;
   if (end_ns >= from_ns_ && end_ns < stop_ns_) grants_ += attempt.count;
+  // After the last arrival, a lone waiter behind a growing queue of writes is no sign of a stall.
+  if (end_ns >= stop_ns_ && keeps_growing(writers_, static_cast<double>(grants_))) return;
   const std::int64_t stalled_ns = std::min(end_ns - last_grant_ns_, attempt.took_ns);
   last_grant_ns_ = std::max(last_grant_ns_, end_ns);
   for (std::size_t i = 0; i < objectives_.size(); ++i) {

@@ -237,6 +237,9 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
     if (!more) continue;
     gained = more->granted_per_s >= worthwhile_gain * best->granted_per_s;
     if (gained || lacks_headroom) job.clients = clients;
+    // Only further clients can show that the present ones have used up a pool.
+    if (more->limit == run::resource::pool)
+      std::tie(best->limit, best->advice) = std::tie(more->limit, more->advice);
     if (gained) best = std::move(more);
   }
   to.more_processes = try_more_processes(job, *best);
