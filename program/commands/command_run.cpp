@@ -129,7 +129,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   resolved_target& where = runs.servers(target, inject::needs_of(plan.job));
   executed done = runs.measure(plan, where, std::move(request));
   if (done.sent_to_gate) return 0;
-  if (!gate && should_record_requests(done.result)) {
+  if (!gate && runs.host().starts_processes() && should_record_requests(done.result)) {
     runs.announce(plan.row, "recording the requests of one cycle and one hand-off");
     done.written.content["waits"]["requests"] = record_requests(c.known, where, done.result);
     runs.clear_progress();

@@ -59,6 +59,8 @@ class Played:
             command.append("--verbose")
         self.status, self.text = run_in_terminal(
             command, cwd=folder, stdin=subprocess.DEVNULL, env={"TERM": "xterm", "COLUMNS": "100"})
+        if self.status < 0:
+            raise RuntimeError(f"{case.command} of seed {case.seed} ended with signal {-self.status}: {self.text}")
         self.runs = []
         for file in sorted(self.out.rglob("run.json")) if case.world()["records"] else []:
             run = json.loads(file.read_text())
