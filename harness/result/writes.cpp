@@ -15,9 +15,8 @@ struct stock_audit {
   std::uint64_t overwritten = 0;
   std::uint64_t overwritten_in_doubt = 0;  // not among those, because no client relied on them
   std::uint64_t unreported = 0;            // by participants that died
-  std::uint64_t missing =
-      0;  // acknowledged, but not in the database; commits in doubt may hide more
-  std::uint64_t unexplained = 0;  // in the database, but neither acknowledged nor in doubt
+  std::uint64_t missing = 0;               // acknowledged but gone; commits in doubt may hide more
+  std::uint64_t unexplained = 0;           // in the database, but neither acknowledged nor in doubt
   std::uint64_t oversold = 0;
 
   explicit stock_audit(const result& r) {

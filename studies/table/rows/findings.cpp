@@ -287,6 +287,11 @@ void findings::add_notes(layout_parts& to) const {
     to.notes.push_back(sentence_of({"table_writes", {databases_of(rows_)}}, in_));
   if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
     to.notes.push_back(sentence_of({"table_sold_out", {}}, in_));
+  const auto sums_losses = [](const row& r) {
+    return !r.is_control && r.runs.size() > 1 && r["lost_updates"].value > 0;
+  };
+  if (std::ranges::any_of(rows_, sums_losses))
+    to.notes.push_back(sentence_of({"table_summed_losses", {}}, in_));
   if (std::ranges::any_of(rows_, &row::is_control))
     modes.push_back(sentence_of({"table_controls", {}}, in_));
   if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
