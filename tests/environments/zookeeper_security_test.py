@@ -183,6 +183,8 @@ class Quick(SecurityCase):
         self.assertEqual(count(self.secure.port, "Node count", self.secure.url), nodes)
 
     def test_a_lost_connection_is_not_blamed_on_sasl(self):
+        # A cut session leaves nodes that expire later, and another test counts the shared server's.
+        self.secure = self.enterContext(Servers("zookeeper-tls"))
         with Balancer(self.secure.port) as front:
             process = self.start_run(with_hosts(self.secure.url, front.address), "--duration", "10m",
                                      "--wait", "5ms", "--set", "command_timeout=5ms",
