@@ -62,7 +62,7 @@ gate timings contended "$depth" --on local:redis --set lock=redis/redisson_fair 
 locks='redis/lua zookeeper/sequential mysql/for_update'
 if [ "$depth" = --full ]; then
   locks=$("$lockmark" list --format json | grep -o '"lock": *"[a-z]*/[^"]*"' | cut -d'"' -f4 |
-    grep -E '^(redis|zookeeper|mysql)/')
+    grep -E '^(redis|zookeeper|mysql)/' | grep -vE '/(atomic_update|no_lock)$')
 fi
 for lock in $locks; do
   form=${lock%%/*}

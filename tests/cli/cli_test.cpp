@@ -298,10 +298,15 @@ std::vector<std::string> shipped_jobs() {
 
 // Every shipped job, read from its file, runs on this server and leaves nothing on it.
 TEST_P(server_runs, of_every_shipped_job_work) {
+  const std::string topology = GetParam().topology;
   const std::string before = state();
   for (const std::string& job : shipped_jobs()) {
     const auto play = [&] {
-      return run(dir_.path(), brief_shipped(job, cluster_.target(), out()));
+      auto arguments = brief_shipped(job, cluster_.target(), out());
+      const bool stores_rows = topology == "mysql" || topology == "postgres";
+      if (job.ends_with("/stock.yaml") && !stores_rows)
+        arguments.emplace_back("--set=resource.target=local:mysql");
+      return run(dir_.path(), arguments);
     };
     ended e = play();
     // A busy machine may not log in all clients in time, which is not what is tested here.
@@ -309,7 +314,6 @@ TEST_P(server_runs, of_every_shipped_job_work) {
       e = play();
     }
     // What no lock on these servers has.
-    const std::string topology = GetParam().topology;
     const bool no_readers = topology == "mysql" && job.find("read_mostly") != job.npos;
     const bool not_reentrant = topology == "etcd" && job.find("reentrant") != job.npos;
     if (no_readers || not_reentrant) {

@@ -74,7 +74,9 @@ TEST_P(doctor_on, passes_every_lock_and_leaves_nothing) {
     const auto name = lock.at("lock").get<std::string>();
     const auto topologies = lock.at("topologies").get<std::vector<std::string>>();
     if (!name.starts_with(topology) || std::ranges::count(topologies, topology) == 0) continue;
-    const auto result = doctor({servers.target(), "--lock", name});
+    std::vector<std::string> arguments{servers.target(), "--lock", name};
+    if (lock.at("needs_write") == true) arguments.emplace_back("--job=stock");
+    const auto result = doctor(arguments);
     EXPECT_EQ(result.process.status, 0) << result.process.out;
     EXPECT_FALSE(nlohmann::json::parse(result.process.out).at("permissions").empty()) << name;
     ++tried;
