@@ -2,6 +2,7 @@
 import json
 import os
 import signal
+import time
 
 from administration import etcd_status, etcdctl, redis, sql, zookeeper_mode
 from support import BACKENDS, Balancer, Case, Servers, main, wait_for, with_hosts
@@ -55,14 +56,17 @@ FAILOVERS = {
 
 class Failovers(Case):
     def run_during(self, change, url, lock, seconds):
-        """Returns the run and the result of `change`, which is called once the load is running."""
+        """Returns the run and the result of `change`. The load lasts `seconds` beyond the change."""
         out = f"run-{len(list(self.path.glob('run-*')))}"
         process = self.start("run", "small.yaml", "--on", url, "--lock", lock, "--out", out,
-                             "--duration", f"{seconds}s", "--wait", "500ms", "--hold", "1ms")
+                             "--duration", "10m", "--wait", "500ms", "--hold", "1ms",
+                             "--set", "give_up_after=2m")
         for line in process.stderr:
             if "measuring" in line:
                 break
         result = change()
+        time.sleep(seconds)
+        process.send_signal(signal.SIGINT)
         done = self.finish(process)
         self.assertNotEqual(done.returncode, 2, done.text)
         [run] = self.runs(out)
