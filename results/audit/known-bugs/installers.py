@@ -120,10 +120,12 @@ class Npm:
 class GoModule:
     module: str
     adapter: str
+    also: tuple[str, ...] = ()  # MODULE@vVERSION
 
     def install(self, version: str, cache: Cache) -> Client:
         folder = cache.folder / "go" / f"{Path(self.adapter).name}@{version}"
         manifest = f"module adapter\n\ngo 1.21\n\nrequire {self.module} v{version}\n"
+        manifest += "".join(f"require {other.replace('@', ' ')}\n" for other in self.also)
         return Client(cache.build(folder, ADAPTERS / self.adapter / "main.go", "go.mod", manifest))
 
 

@@ -39,7 +39,7 @@ class FalseAlarm:
 Row = Bug | FalseAlarm
 
 MYSQL_POOL = ("com.zaxxer:HikariCP:6.3.3", "org.mariadb.jdbc:mariadb-java-client:3.5.11")
-PGLOCK = GoModule("cirello.io/pglock", "pglock")
+PGLOCK = GoModule("cirello.io/pglock", "pglock", also=("github.com/jackc/pgx/v5@v5.7.1",))
 REDIS_SEMAPHORE = Npm("redis-semaphore", "redis_semaphore.js", also=("ioredis@5.9.2",))
 SPRING_JDBC = Maven(
     "org.springframework.integration:spring-integration-jdbc", "SpringJdbcLock.java",
@@ -211,6 +211,21 @@ BUGS = (
         ),
         buggy=("4.9.2",), controls=("4.9.3",), report="lukas-krecan/ShedLock#243",
         server="mysql", patterns=(Pattern("exclusion.key-isolation", "leftover"),),
+    ),
+    Bug(
+        "kazoo-semaphore", PyPI("kazoo", "kazoo_semaphore.py", also=("six==1.16.0",), python="3.7"),
+        buggy=("2.0",), controls=("2.2.1",), report="python-zk/kazoo#213",
+        server="zookeeper", patterns=(Pattern("try.leaves-nothing", "leftover"),),
+    ),
+    Bug(
+        "redsync-slow-renewal", Shipped("redsync"),
+        buggy=("4.3.0",), controls=("4.5.0",), report="go-redsync/redsync#71",
+        server="redis", patterns=(Pattern("renew.delayed-reply.1", "renewal"),),
+    ),
+    Bug(
+        "pglock-pgx", PGLOCK, options=("driver=pgx",),
+        buggy=("1.16.0",), controls=(), report="cirello-io/pglock#175",
+        server="postgres", patterns=(Pattern("renew.overlap*", "release"),),
     ),
 )
 

@@ -1,5 +1,5 @@
 // pglock, which holds a row and changes its version with each heartbeat. A waiter takes the lock
-// over if the version stays the same for one lease.
+// over if the version stays the same for one lease. The option driver=pgx replaces lib/pq with pgx.
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cirello.io/pglock"
+	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/lib/pq"
 
 	"lockmark"
@@ -36,11 +37,15 @@ func connect(setup *lockmark.Setup) error {
 	run = setup.Run
 	server := url.URL{Scheme: "postgres", User: url.UserPassword(setup.User, setup.Password),
 		Host: setup.Hosts[0], Path: "/" + setup.Path, RawQuery: "sslmode=disable"}
-	db, err := sql.Open("postgres", server.String())
+	driver, newClient := "postgres", pglock.New
+	if name := setup.Options["driver"]; name != "" {
+		driver, newClient = name, pglock.UnsafeNew // New accepts only lib/pq.
+	}
+	db, err := sql.Open(driver, server.String())
 	if err != nil {
 		return err
 	}
-	client, err = pglock.New(db, pglock.WithLeaseDuration(setup.Lease),
+	client, err = newClient(db, pglock.WithLeaseDuration(setup.Lease),
 		pglock.WithHeartbeatFrequency(setup.Lease/heartbeatsPerLease))
 	if err != nil {
 		return err
