@@ -135,9 +135,17 @@ class redis_parser final : public parser {
 
   bool is_subscribed() const { return subscribed_ || shard_subscribed_; }
 
+  // A lock can use these to evict a holder or to wake a waiter.
+  static bool affects_other_clients(const std::string& verb, redis_arguments arguments) {
+    constexpr auto actions =
+        std::to_array<std::string_view>({"KILL", "PAUSE", "UNBLOCK", "UNPAUSE"});
+    return verb == "CLIENT" && !arguments.empty() && is_listed(actions, upper_case(arguments[0]));
+  }
+
   void add_command(const std::string& verb, redis_arguments arguments, wire_message& message) {
     const bool is_background =
-        is_listed(redis_background, verb) || is_disguised_ping(verb, arguments);
+        (is_listed(redis_background, verb) && !affects_other_clients(verb, arguments)) ||
+        is_disguised_ping(verb, arguments);
     if (verb == "SUBSCRIBE") remember_channels(arguments);
     command sent{.verb = verb, .channels = arguments.size()};
     sent.access = is_background ? redis_access::server : redis_access_of(verb, arguments);

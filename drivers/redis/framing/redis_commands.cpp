@@ -76,7 +76,7 @@ redis_command describe_redis_command(const std::string& verb, redis_arguments ar
 redis_access redis_access_of(std::string_view verb, redis_arguments arguments) {
   if (is_among(verb, {"MULTI", "DISCARD", "WATCH", "UNWATCH"})) return redis_access::connection;
   if (verb.ends_with("SUBSCRIBE") ||
-      is_among(verb, {"EXEC", "PUBLISH", "SPUBLISH", "PUBSUB", "TIME", "LASTSAVE"})) {
+      is_among(verb, {"CLIENT", "EXEC", "PUBLISH", "SPUBLISH", "PUBSUB", "TIME", "LASTSAVE"})) {
     return redis_access::server;
   }
   const bool writes = verb == "EVAL" && !arguments.empty()
