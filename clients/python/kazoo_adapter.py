@@ -75,7 +75,7 @@ class Kazoo(lockmark.Adapter):
         if lock.is_acquired:  # still held, or its release failed
             lock = self.new_lock(call.client, call.name)
         try:
-            return lock if lock.acquire(timeout=max(call.wait, 0.001)) else None
+            return lock if lock.acquire(call.wait > 0, call.wait or None) else None
         except LockTimeout:
             return None
 

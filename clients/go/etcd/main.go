@@ -61,8 +61,22 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 	return err
 }
 
+// Mutex has TryLock and its error since version 3.5. RWMutex has neither.
+type tryLocker interface{ TryLock(context.Context) error }
+
+const lockedByOther = "mutex: Locked by another session"
+
+func (l *library) triesOnce(call *lockmark.Call) bool {
+	_, canTry := any((*concurrency.Mutex)(nil)).(tryLocker)
+	return canTry && call.Wait == 0 && !call.Shared && l.kind != "read" && l.kind != "write"
+}
+
 func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
-	ctx, cancel := context.WithTimeout(ctx, call.Wait)
+	limit := call.Wait
+	if l.triesOnce(call) {
+		limit = call.Grace
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	session, err := l.of(ctx, call.Client)
 	if errors.Is(err, context.Canceled) {
@@ -71,6 +85,9 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 		return nil, lockmark.Refused("unavailable")
 	}
 	held, err := l.lock(ctx, session, call)
+	if err != nil && err.Error() == lockedByOther {
+		return nil, nil
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, nil
 	}
@@ -97,7 +114,11 @@ func (l *library) lock(
 		return lockWithin(ctx, rw.Lock, rw.Unlock)
 	}
 	mutex := concurrency.NewMutex(session, call.Name)
-	if err := mutex.Lock(ctx); err != nil {
+	take := mutex.Lock
+	if l.triesOnce(call) {
+		take = any(mutex).(tryLocker).TryLock
+	}
+	if err := take(ctx); err != nil {
 		return nil, err
 	}
 	call.Token, _ = createRevision(mutex) // connect has checked that this works

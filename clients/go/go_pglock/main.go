@@ -114,7 +114,11 @@ func (l *library) close(lock *connection, call *lockmark.Call) {
 }
 
 func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
-	ctx, cancel := context.WithTimeout(ctx, call.Wait)
+	limit := call.Wait
+	if call.Wait == 0 {
+		limit = call.Grace
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	lock, err := l.lockOf(ctx, call)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -122,8 +126,14 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 	} else if err != nil {
 		return nil, err
 	}
+	isGranted := true
+	if call.Wait == 0 {
+		isGranted, err = lock.Lock.Lock(ctx)
+	} else {
+		err = lock.WaitAndLock(ctx)
+	}
 	// lib/pq closes the connection when the context ends, even if it then reports success.
-	if err = lock.WaitAndLock(ctx); err == nil && ctx.Err() == nil {
+	if isGranted && err == nil && ctx.Err() == nil {
 		lock.holds = append(lock.holds, call)
 		return lock, nil
 	}
