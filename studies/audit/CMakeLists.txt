@@ -14,6 +14,8 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     stage/expiry_calibration.cpp stage/grant_check.cpp stage/injector.cpp stage/key_hashes.cpp
     stage/lifetime.cpp stage/message_proxy.cpp stage/party.cpp stage/player.cpp stage/premises.cpp
     stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
+    cases/boundaries.cpp generated/boundary_sequences.cpp model/limit_rules.cpp
+    model/blame.cpp stage/argument_calibration.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
   SOURCES audit_command.cpp audit_subject.cpp listing.cpp proxy_check.cpp rerun_words.cpp
@@ -27,7 +29,7 @@ lockmark_test(audit_test
   SOURCES conclusion_test.cpp symptom_pool_test.cpp tally_test.cpp generated/generator_test.cpp
     model/progress_test.cpp model/safety_test.cpp model/whole_history_test.cpp
     report/report_test.cpp stage/calibration_test.cpp stage/message_proxy_test.cpp
-    stage/premises_test.cpp stage/trace_test.cpp
+    stage/premises_test.cpp stage/trace_test.cpp model/limit_test.cpp
   USES lm_audit LABELS unit)
 lockmark_fuzz(accepted_fuzz SOURCES report/accepted_fuzz.cpp report/accepted.cpp
   USES lm_async lm_base fmt::fmt LONGEST 256)

@@ -148,10 +148,11 @@ class auditor {
       co_return;
     }
     // Most of a case is waiting, so the limit is the cost of the processes.
-    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 24 : 16;
+    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 32 : 20;
     bench_.set_lanes(lanes_);
     if (about().bypasses_proxy) doubt = bypass_doubt(about());
     if (!about().false_grant.empty()) doubt = about().false_grant;
+    co_await calibrate_tries(bench_);
     co_await calibrate_expiry(bench_);
     if (!bench_.error().empty()) throw no_server(bench_.error());
   }
@@ -196,6 +197,7 @@ class auditor {
           "well");
     }
     co_await run_opening(doubt);
+    co_await run_alone(isolation::basic, std::min(lanes_, 2U));
     if (about().count_state) co_await run_alone(isolation::first);
     const std::function<task<void>()> usual = [this] { return run_usual(); };
     co_await monitor_.watch_during(usual, true);
@@ -227,9 +229,9 @@ class auditor {
   }
 
   // The monitor's client would disturb these cases, and would not survive a restart.
-  task<void> run_alone(isolation which) {
-    const std::function<task<void>()> work = [this, which] {
-      return runner_.run(1, [which](const audit_case& c) { return c.needs == which; });
+  task<void> run_alone(isolation which, std::uint32_t lanes = 1) {
+    const std::function<task<void>()> work = [this, which, lanes] {
+      return runner_.run(lanes, [which](const audit_case& c) { return c.needs == which; });
     };
     co_await monitor_.watch_during(work, false);
   }
@@ -271,7 +273,10 @@ class auditor {
     conclude_cases(runner_.entries(), result);
     if (is_interrupted()) {
       result.is_complete = false;
-      result.doubt = "it was interrupted";
+      const auto left = std::ranges::count(runner_.entries(), false, &case_entry::is_done);
+      result.doubt = "it was interrupted and is unfinished";
+      if (left > 0)
+        result.doubt += ", with " + counted(static_cast<std::uint64_t>(left), "case") + " left";
     }
     for (case_result& c : result.cases) {
       if (c.shown.finding == reason_against_takeover(lock)) c.shown.unmet_premise = premise::expiry;
@@ -319,6 +324,7 @@ std::vector<audit_case> all_cases(const subject& s) {
   all.push_back({"generated.N", "a generated sequence of three clients, with up to two faults"});
   all.push_back({"generated.fault.N", "a generated fault, and what the clients do next"});
   all.push_back({"generated.threads.N", "generated calls by many threads of one process"});
+  all.push_back({"generated.boundary.N", "a generated sequence with tries and boundary waits"});
   return all;
 }
 

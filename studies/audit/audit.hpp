@@ -30,7 +30,7 @@ struct audit_plan {
 };
 
 // Fills in the fields of the result that describe the lock and the cases. Throws no_server if no
-// client can be started or an adapter fails without a fault, and usage_error if a glob matches no
+// client can be started or an adapter fails without a fault, and usage_error if the plan selects no
 // case, the target is not one writable cluster, or the server has no room for the audit.
 audit_result run_audit(const subject& s, const audit_plan& plan);
 

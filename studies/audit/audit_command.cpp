@@ -165,6 +165,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   const duration session_timeout =
       read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);
   audit::audit_plan plan = g.plan;
+  for (std::string& glob : plan.only) glob = printable(glob);
   plan.budget = read_audit_budget(g.budget);
   plan.seed = read_audit_seed(g.seed);
   audit_progress display(g.output.quiet);

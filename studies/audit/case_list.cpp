@@ -7,6 +7,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
+#include "studies/audit/stage/calibration.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -84,6 +85,7 @@ task<void> case_list::record_phase(phase in, std::vector<audit_case>& cases) {
   }
   if (recorded.is == verdict::inconclusive) points.clear();
   count_requests(in, points);
+  if (in == phase::renew && points.size() > 1) co_await calibrate_mixed_leases(bench_);
   cases = exploration_cases(bench_.about(), in, points, recorded);
 }
 
@@ -110,7 +112,16 @@ task<std::vector<case_entry>> case_list::find(bool may_record) {
   for (const std::string& glob : plan_.only) {
     const auto selects = [&glob](const case_entry& e) { return is_selected(glob, e.which.id); };
     if (std::ranges::any_of(all, selects)) continue;
-    throw usage_error("--case: no case matches {}; --list shows the cases for this lock", glob);
+    if (all.empty()) {
+      throw usage_error("--case: no case matches {}; --list shows the cases for this lock", glob);
+    }
+    // Another release of the library may send fewer requests, and so have fewer cases.
+    bench_.remark(
+        fmt::format("no case matches --case {}; --list shows the cases for this lock", glob));
+    all.push_back({{.id = glob,
+                    .title = "a value of --case",
+                    .skip_reason = "this lock has no such case",
+                    .unmet_premise = std::string(premise::exists)}});
   }
   co_return all;
 }

@@ -19,8 +19,8 @@ class case_list {
  public:
   case_list(bench& on, const audit_plan& plan) : bench_(on), plan_(plan) {}
 
-  // If `may_record`, it first records the client's requests. Throws usage_error if a glob of the
-  // plan matches no case.
+  // If `may_record`, it first records the client's requests. Throws usage_error if the plan
+  // selects no case.
   task<std::vector<case_entry>> find(bool may_record);
 
   bool is_wanted(const std::string& id) const;

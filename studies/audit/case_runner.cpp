@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include "harness/base/lists.hpp"
 #include "studies/audit/generated/generator.hpp"
@@ -30,11 +31,18 @@ bool needs_isolation(const subject& s, const case_entry& e, bool is_only_case) {
   return e.attempts.has_failed() && e.attempts.failure().is_fault_free;
 }
 
+// The scripted cases start first, in case the audit is stopped. Long cases start before short ones,
+// which fill the gaps at the end. A generated sequence can have any length.
+auto priority_of(const case_entry* e) {
+  return std::tuple{e->which.is_scripted, e->which.takes, e->generated.has_value()};
+}
+
 bool may_be_chance(const case_entry& e, const attempt& last) {
   if (e.attempts.has_failed() || last.is == verdict::fail) return false;
   if (e.which.id.starts_with(sequence_prefix)) return e.plays < least_replays;
   // If a call hangs for a whole session timeout, the expiry may or may not remove what it has left.
-  const bool has_hung = !last.note.empty() && !e.generated && e.which.takes != length::lengthy;
+  const bool has_hung =
+      last.note_about == note_topic::overrun && !e.generated && e.which.takes != length::lengthy;
   if (has_hung) return e.plays < 3;
   // A fault can miss a recorded request once.
   return last.unmet_premise == premise::fault && !e.generated && e.plays < 2;
@@ -109,16 +117,14 @@ void case_runner::skip_rest(const std::string& reason) {
   has_ended_ = true;
 }
 
-// Long cases start first, so that short ones fill the gaps at the end.
 task<void> case_runner::run_once(std::uint32_t lanes,
                                  std::function<bool(const audit_case&)> is_due) {
-  for (const length takes : {length::lengthy, length::slow, length::brief}) {
-    for (case_entry& e : entries_) {
-      if (e.is_done || e.which.takes != takes || !is_due(e.which)) continue;
-      e.outstanding = 1;
-      queue_.push_back(&e);
-    }
+  for (case_entry& e : entries_) {
+    if (e.is_done || !is_due(e.which)) continue;
+    e.outstanding = 1;
+    queue_.push_back(&e);
   }
+  std::ranges::stable_sort(queue_, std::ranges::greater{}, priority_of);
   scope all{bench_.l()};
   for (std::uint32_t n = 0; n < lanes; ++n) all.spawn(run_lane());
   co_await all.join();

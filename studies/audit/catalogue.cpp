@@ -41,6 +41,7 @@ constexpr std::uint32_t keeps = 1U << 27U;
 constexpr std::uint32_t takeover = 1U << 28U;
 constexpr std::uint32_t session_timeout = 1U << 29U;
 constexpr std::uint32_t timeout_or_polling = 1U << 30U;
+constexpr std::uint32_t tries = 1U << 31U;
 constexpr std::uint32_t expiring = fixed_lease | rival | takeover;
 constexpr std::uint32_t driver = built_in | proxy;
 }  // namespace need
@@ -84,6 +85,7 @@ std::vector<requirement> requirements_of(const subject& s) {
       {need::tokens, s.has(feature::fencing_token), "the lock has no fencing tokens"},
       {need::timeout, s.is_external ? !s.client.has_no_timeout : waits,
        s.is_external ? "acquire has no timeout" : "acquire does not wait"},
+      {need::tries, !s.cannot_try, "a wait of zero is not a single attempt"},
       {need::polling, !waits, "only for locks that try once"},
       {need::cancel, s.client.can_cancel, "the client cannot cancel a call"},
       {need::proxy, !s.in_process, "there is no TCP connection for the proxy"},
@@ -114,10 +116,10 @@ constexpr auto listed_cases = std::to_array<listed_case>({
      need::limited, cases::exclusion_between_processes, length::brief, isolation::opening},
     {"exclusion.one-process", "clients in one process exclude each other",
      need::limited, cases::exclusion_within_a_process, length::brief, isolation::opening},
-    {"exclusion.other-keys", "different keys do not block each other", 0, cases::independent_keys},
+    {"exclusion.other-keys", "different keys do not block each other", 0, cases::independent_keys, length::brief, isolation::basic},
     {"exclusion.key-isolation", "a call on one key does not affect another key",
      need::rival, cases::isolated_keys, length::lengthy, isolation::opening},
-    {"exclusion.stress", "eight contending clients never overlap", 0, cases::stress},
+    {"exclusion.stress", "eight contending clients never overlap", 0, cases::stress, length::brief, isolation::basic},
     {"release.by-stranger", "only the holder can release", need::rival, cases::release_by_stranger},
     {"release.after-takeover", "a late release fails and spares the next holder",
      need::expiring, cases::release_after_takeover},
@@ -127,6 +129,8 @@ constexpr auto listed_cases = std::to_array<listed_case>({
      need::expiring | need::proxy, cases::late_release_fails, length::lengthy},
     {"lease.expires", "the lock is free after its lease, and not before",
      need::expiring, cases::lease_expires},
+    {"lease.fraction", "the lease is not rounded down to whole seconds",
+     need::expiring, cases::fractional_lease, length::lengthy},
     {"validity.after-wait", "a grant after a long wait is valid",
      need::expiring, cases::validity_after_wait},
     {"renew.keeps", "the holder still holds the lock after renewing",
@@ -182,6 +186,17 @@ constexpr auto listed_cases = std::to_array<listed_case>({
      need::timeout | need::rival, cases::timeout_is_kept},
     {"timeout.leaves-nothing", "an acquire that timed out leaves nothing behind",
      need::timeout | need::rival, cases::timeout_leaves_nothing},
+    {"timeout.shortest", "an acquire with a timeout of 1 ms returns and leaves nothing behind",
+     need::timeout | need::rival, cases::shortest_timeout, length::lengthy},
+    {"try.free", "an acquire with no wait gets a free lock, on a new key and on a used one",
+     need::tries | need::rival, cases::try_gets_free_lock, length::slow},
+    {"try.leaves-nothing", "an acquire with no wait is refused and leaves nothing behind",
+     need::tries | need::rival, cases::try_leaves_nothing},
+    {"try.one-process", "an acquire with no wait respects other clients in its process",
+     need::tries | need::rival, cases::try_beside_neighbor, length::lengthy},
+    {"try.lease", "a lock that was taken with no wait is renewed, and ends with its holder",
+     need::tries | need::rival | need::expiry | need::takeover, cases::try_has_lease,
+     length::lengthy},
     {"reentrancy.nested", "a nested lock is held until its last release",
      need::reentrant | need::rival, cases::nested_acquires},
     {"reentrancy.acquire-resent", "an inner acquire whose reply is lost counts once",
@@ -237,7 +252,7 @@ constexpr auto listed_cases = std::to_array<listed_case>({
     {"recovery.failover", "the client works again after the primary or leader is replaced",
      need::rival | need::proxy | need::cluster, cases::recovers_after_failover,
      length::lengthy, isolation::last},
-    {"leak.cycles", "acquiring and releasing leaks no connections or server state",
+    {"leak.cycles", "cycles on one key leak no connections or server state",
      need::proxy, cases::cycles_leak_nothing, length::lengthy, isolation::first},
     {"leak.refusals", "refused acquires leak no connections or server state",
      need::rival | need::proxy | need::timeout_or_polling, cases::refusals_leak_nothing,
@@ -245,6 +260,8 @@ constexpr auto listed_cases = std::to_array<listed_case>({
     {"leak.waits", "waiting for the lock leaks no connections or server state",
      need::waits | need::rival | need::proxy, cases::waits_leak_nothing,
      length::lengthy, isolation::first},
+    {"leak.keys", "counts what stays behind for each new key",
+     need::proxy, cases::keys_leak_nothing, length::lengthy, isolation::first},
     {"quorum.minority-down", "the lock works without a minority of its servers",
      need::quorum | need::proxy, cases::minority_down},
     {"quorum.majority-down", "nothing is granted without a majority",
@@ -328,7 +345,8 @@ std::vector<audit_case> scripted_cases(const subject& s) {
                    .play = script_of(listed),
                    .skip_reason = unmet == requirements.end() ? "" : unmet->otherwise,
                    .needs = listed.apart,
-                   .takes = listed.takes});
+                   .takes = listed.takes,
+                   .is_scripted = true});
   }
   return all;
 }

@@ -13,6 +13,7 @@ enum class isolation : std::uint8_t {
   none,
   own_run,  // it wipes the run's data
   opening,  // the other cases rely on what it shows, so it runs before them
+  basic,    // it runs next, so that even an audit that is stopped early has its result
   first,    // it counts what the whole server stores, so it runs alone after that
   last,     // it disturbs the server, so it runs after all other cases
 };
@@ -32,6 +33,7 @@ struct audit_case {
   length takes = length::brief;
   std::string doubt{};          // why it cannot be run, although it applies
   std::string unmet_premise{};  // behind the reason to skip, if any
+  bool is_scripted = false;
 };
 
 // Every scripted check, including those that do not apply to this lock.

@@ -37,8 +37,8 @@ case_result result_of_entry(const case_entry& e) {
   return one;
 }
 
-void add_case_notes(audit_result& result) {
-  const auto has_note = [](const case_result& c) { return !c.shown.note.empty(); };
+void add_case_notes(audit_result& result, note_topic topic) {
+  const auto has_note = [topic](const case_result& c) { return c.shown.note_about == topic; };
   const auto first = std::ranges::find_if(result.cases, has_note);
   if (first == result.cases.end()) return;
   const auto others = std::ranges::count_if(result.cases, has_note) - 1;
@@ -103,7 +103,10 @@ void conclude_cases(const std::deque<case_entry>& entries, audit_result& result)
   for (const case_entry& e : entries) result.cases.push_back(result_of_entry(e));
   result.is_complete = std::ranges::all_of(entries, &case_entry::is_done);
   merge_causes(result.cases);
-  add_case_notes(result);
+  for (const note_topic topic :
+       {note_topic::overrun, note_topic::leftover, note_topic::state_per_key}) {
+    add_case_notes(result, topic);
+  }
   if (result.doubt.empty()) result.doubt = doubt_about(entries, result.cases);
 }
 

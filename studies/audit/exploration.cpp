@@ -44,6 +44,10 @@ std::vector<listed_fault> faults_of(const subject& s, phase in) {
       {fault_kind::error_reply, "error-reply", "the server replies with an error"},
       {fault_kind::outage, "outage", "an outage begins that outlasts the lease and the retries"},
   };
+  if (in == phase::renew && s.renews_itself) {
+    all.push_back({fault_kind::cache_miss, "overlap-request", "the release overtakes the request"});
+    all.push_back({fault_kind::held_reply, "overlap-reply", "the release overtakes the reply"});
+  }
   // A waiter mostly repeats the requests of `acquire`, so its other errors are left to the
   // generator.
   if (in == phase::wait || in == phase::timeout) return all;
@@ -148,19 +152,25 @@ bool is_undelivered(fault_kind what) {
          what == fault_kind::error_reply;
 }
 
+bool overlaps_release(fault_kind what) {
+  return what == fault_kind::cache_miss || what == fault_kind::held_reply;
+}
+
 // A long lease shows whether a lock was left behind, and a short one whether it expires.
 pace pace_for(const subject& s, phase in, fault_kind what) {
   const bool is_watchdog = in == phase::renew && s.renews_itself;
   if (outlasts_lease(what) || what == fault_kind::kill || what == fault_kind::slow_reply)
     return pace::expiring;
-  if (is_watchdog) return what == fault_kind::race ? pace::expiring : pace::roomy;
+  if (is_watchdog)
+    return what == fault_kind::race || overlaps_release(what) ? pace::expiring : pace::roomy;
   if (in == phase::renew && is_undelivered(what) && !s.cannot_take_over) return pace::expiring;
-  const bool may_leave_lease = what == fault_kind::reset || what == fault_kind::error_reply ||
-                               (what == fault_kind::cancel && in != phase::release);
-  // An error at a release must not hide behind a short lease.
-  const bool is_short = may_leave_lease && s.has(feature::lease) && !s.cannot_take_over &&
-                        !(what == fault_kind::error_reply && in == phase::release);
-  return is_short ? pace::expiring : pace::lasting;
+  if (!s.has(feature::lease) || s.cannot_take_over) return pace::lasting;
+  // An error at a release must not hide behind a short lease, but a watchdog must be seen to stop.
+  if (in == phase::release)
+    return what == fault_kind::reset && s.renews_itself ? pace::roomy : pace::lasting;
+  const bool may_leave_lease =
+      what == fault_kind::reset || what == fault_kind::error_reply || what == fault_kind::cancel;
+  return may_leave_lease ? pace::expiring : pace::lasting;
 }
 
 // A waiter must still be waiting when the fault has ended, and long enough to show a missed
@@ -192,7 +202,13 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
   const bool b_still_holds = b_holds && !at.follows_release;
   const fault strikes{.what = what, .at = at.request, .error = listed.error};
   if (outlasts_lease(what)) {
+    // If both had the same lease, a late renewal of B's lock would change it too little to show.
+    planned.cast[B].has_long_lease = in == phase::renew && s.can_mix_leases;
     append_under(planned, strikes, {faulted, take(B)});
+  } else if (overlaps_release(what)) {
+    append_under(planned, strikes, {faulted, release(A)});
+    append(planned, {release(A), take(B), sleep(), release(B), take(A), release(A)});
+    return planned;
   } else if (what == fault_kind::race) {
     append_under(planned, strikes, {faulted, b_still_holds ? release(B) : probe(B)});
   } else if (in == phase::wait && b_still_holds) {

@@ -65,6 +65,17 @@ DEFECTS = [
     ("deletes_if_busy", "release.late-error", "delete another client's lock"),
     ("hides_loading", "release.error-loading.1", "reports success but leaves the lock"),
     ("hashes_watchdog_never_stops", "watchdog.stops", "keeps renewing"),
+    ("try_needs_used_key", "try.free", "refused although the lock is free"),
+    ("refused_try_deletes", "try.leaves-nothing", "two clients hold the lock"),
+    ("whole_seconds", "lease.fraction", "freed before its lease ends"),
+    ("no_validity", "renew.delayed-reply.1", "a renewal that outlasted the lease"),
+    ("no_validity", "acquire.delayed-reply.1", "expired during the call"),
+    ("renews_in_two_steps", "renew.pause.2", "renew reports success"),
+    ("watchdog_renews_in_two_steps", "renew.pause.2", "another client's lease"),
+    ("token_comes_second", "acquire.pause.2", "not greater"),
+    ("watchdog_reports_late", "renew.overlap-request.1", "released normally"),
+    ("release_returns_nothing", "release.reset.1", "reports success but leaves the lock"),
+    ("release_returns_nothing", "release.error-reply.1", "reports success but leaves the lock"),
 ]
 
 
@@ -169,6 +180,27 @@ class Calibration(InFolder):
         _, result, cases = self.result("tries_once", "timeout.kept", "waiter.woken")
         self.assertEqual(set(cases.values()), {"PASS"})
         self.assertIn("tries only once", " ".join(result["notes"]))
+
+    def test_a_wait_of_zero_that_is_no_try_is_explained(self):
+        generated = "sequence.l.o0o1.ya-yb-ra"
+        for defect, reason in (("zero_is_forever", "as if zero meant no limit"),
+                               ("zero_is_too_late", "a free lock returns: refused"),
+                               ("zero_throws", "the lock is busy")):
+            with self.subTest(defect):
+                status, result, cases = self.result(defect, "try.free", generated)
+                self.assertEqual((status, cases), (0, {"try.free": "SKIP", generated: "PASS"}))
+                self.assertIn(reason, " ".join(result["notes"]))
+
+    def test_state_for_each_key_is_a_note(self):
+        for defect, count in (("counts_each_key", 1), ("none", 0)):
+            _, result, cases = self.result(defect, "leak.keys")
+            self.assertEqual(cases, {"leak.keys": "PASS"})
+            self.assertEqual(" ".join(result["notes"]).count("12 released keys left 12"), count)
+
+    def test_a_case_that_the_client_lacks_is_named_and_the_rest_run(self):
+        status, result, cases = self.result("none", "release.reset.9", "renew.keeps")
+        self.assertEqual((status, cases), (0, {"renew.keeps": "PASS", "release.reset.9": "SKIP"}))
+        self.assertIn("no case matches --case release.reset.9", " ".join(result["notes"]))
 
     def test_a_lock_that_never_expires_has_one_finding(self):
         status, result, cases = self.result("never_expires", "holder.*", "lease.expires")

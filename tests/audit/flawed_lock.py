@@ -23,6 +23,8 @@ then return 0 end
 redis.call('HINCRBY', KEYS[1], ARGV[1], 1) return redis.call('PEXPIRE', KEYS[1], ARGV[2])"""
 LEAVE = """if redis.call('HINCRBY', KEYS[1], ARGV[1], -1) < 1 then redis.call('DEL', KEYS[1]) end
 return 1"""
+TIMES_OUT = ("retry_counts_twice", "release_hides_errors", "token_comes_second",
+             "renews_in_two_steps", "watchdog_renews_in_two_steps")
 OWN_LEASES = {"declares_lease": 3, "declares_too_much": 1, "hashes_and_pings": 12}
 
 
@@ -70,7 +72,7 @@ class FlawedLock(lockmark.Adapter):
     def connect(self, setup):
         self.defect = setup.options.get("defect", "none")
         self.has_watchdog = "watchdog" in self.defect
-        self.times_out = self.defect in ("retry_counts_twice", "release_hides_errors")
+        self.times_out = self.defect in TIMES_OUT
         self.redis = Connection(setup, 1 if self.times_out else None)
         self.redis.ask("PING")
         self.released = set()
@@ -79,6 +81,8 @@ class FlawedLock(lockmark.Adapter):
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
         if self.defect == "undeclared_watchdog":
             setup.features.remove("watchdog")
+        if self.defect == "no_validity":
+            setup.features.remove("validity")
         if self.defect == "claims_session":
             setup.features.add("session-bound")
         if self.defect == "same_token":
@@ -101,6 +105,8 @@ class FlawedLock(lockmark.Adapter):
             call.name = hashlib.sha1(call.name.encode()).hexdigest()
         if self.defect.startswith("one_key_for_all"):
             call.name = "lock"
+        if self.defect == "whole_seconds":
+            call.lease = int(call.lease)
         call.lease = OWN_LEASES.get(self.defect, call.lease)
 
     def try_once(self, name, owner, lease_ms):
@@ -120,11 +126,23 @@ class FlawedLock(lockmark.Adapter):
         self.calls[call.name] += 1
         if self.defect == "refuses_once" and self.calls[call.name] == 2:
             return None
+        if call.wait == 0 and self.defect == "zero_is_too_late":
+            return None
+        if call.wait == 0 and self.defect == "try_needs_used_key" and self.calls[call.name] == 1:
+            return None
+        if call.wait == 0 and self.defect == "zero_is_forever":
+            call.wait = 3600
+        if self.defect == "counts_each_key":
+            self.redis.ask("INCR", call.name + ":count")
         owner, began = uuid.uuid4().hex, time.monotonic()
         while True:
             sent = began if self.defect == "validity_from_start" else time.monotonic()
             if self.try_once(call.name, owner, round(call.lease * 1000)):
                 break
+            if call.wait == 0 and self.defect == "zero_throws":
+                raise RuntimeError("the lock is busy")
+            if call.wait == 0 and self.defect == "refused_try_deletes":
+                self.redis.ask("DEL", call.name)
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
             wait = 0 if self.defect == "tries_once" else wait
             wait = 2.5 * wait if self.defect == "one_key_for_all_with_long_waits" else wait
@@ -142,6 +160,10 @@ class FlawedLock(lockmark.Adapter):
             return None
         self.holds.add(owner)
         call.token = 7 if self.defect == "same_token" else None
+        if self.defect == "token_comes_second":
+            call.token = self.redis.ask("INCR", call.name + ":token")
+        if self.defect in ("no_validity", "whole_seconds"):
+            return owner
         if not self.has_watchdog:
             sent = time.monotonic() if self.defect == "validity_from_reply" else sent
             call.valid = sent + call.lease - time.monotonic()
@@ -149,6 +171,12 @@ class FlawedLock(lockmark.Adapter):
         threading.Thread(target=self.watch, args=(owner, call), daemon=True).start()
         forgets = self.defect == "watchdog_outlives_cancel" and call.cancelled.is_set()
         return None if forgets else owner
+
+    def extend(self, script, owner, call):
+        ask, lease_ms = self.redis.ask, round(call.lease * 1000)
+        if self.defect.endswith("renews_in_two_steps"):
+            return ask("GET", call.name) == owner and ask("PEXPIRE", call.name, lease_ms)
+        return ask("EVAL", script, 1, call.name, owner, lease_ms)
 
     def watch(self, owner, call):
         ends = time.monotonic() + (2 * call.lease if self.defect == "watchdog_tires" else 3600)
@@ -158,7 +186,9 @@ class FlawedLock(lockmark.Adapter):
             time.sleep(call.lease / 3)
             script = RENEW.replace(IF_OWNER, "") if self.defect == "watchdog_for_all" else RENEW
             try:
-                self.redis.ask("EVAL", script, 1, call.name, owner, round(call.lease * 1000))
+                if not self.extend(script, owner, call) and self.defect == "watchdog_reports_late":
+                    call.lost()
+                    return
             except OSError:
                 if self.defect == "watchdog_gives_up":
                     return
@@ -189,6 +219,8 @@ class FlawedLock(lockmark.Adapter):
                 return True
             if self.defect == "release_hides_errors":
                 return True
+            if self.defect == "release_returns_nothing":
+                return None
             if self.defect == "deletes_after_error":
                 return ask("DEL", call.name)
             raise
@@ -207,12 +239,13 @@ class FlawedLock(lockmark.Adapter):
         if self.defect == "renew_does_nothing":
             return True
         try:
-            renewed = self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+            renewed = self.extend(RENEW, owner, call)
         except OSError:
             if self.defect != "renew_hides_errors":
                 raise
             renewed = True
-        call.valid = sent + call.lease - time.monotonic()
+        if self.defect != "no_validity":
+            call.valid = sent + call.lease - time.monotonic()
         return renewed or self.defect == "always_succeeds"
 
     def wipe(self, names):

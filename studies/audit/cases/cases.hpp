@@ -18,6 +18,10 @@ planner waiter_is_woken, waiters_in_order, timeout_is_kept, timeout_leaves_nothi
 planner queue_survives_timeout, cancel_leaves_nothing;
 planner waiters_compete, neighbors_compete, waiter_outlasts_leases;
 
+// boundaries.cpp
+planner try_gets_free_lock, try_leaves_nothing, try_beside_neighbor, try_has_lease;
+planner shortest_timeout, fractional_lease;
+
 // expiry.cpp
 planner lease_expires, release_after_expiry, release_after_takeover, validity_after_wait;
 planner release_after_neighbor, holder_killed, holder_killed_during_wait, holder_paused;
@@ -39,7 +43,7 @@ planner readers_and_writers_queue, writer_times_out, reader_outlasts_leases;
 
 // recovery.cpp
 planner reconnects, recovers_after_restart, recovers_after_failover, minority_down;
-planner cycles_leak_nothing, refusals_leak_nothing, waits_leak_nothing;
+planner cycles_leak_nothing, refusals_leak_nothing, waits_leak_nothing, keys_leak_nothing;
 planner inner_acquire_loses_reply, inner_release_loses_reply;
 
 // The remaining cases need more than steps: a load at full speed, or checks of a built-in driver

@@ -1,4 +1,6 @@
 // What follows a fault: recovery from outages and lost servers, and leaks.
+#include <algorithm>
+
 #include "studies/audit/cases/cases.hpp"
 #include "studies/audit/cases/steps.hpp"
 #include "studies/audit/model/history.hpp"
@@ -77,7 +79,23 @@ sequence cycles_leak_nothing(const subject& s) {
 }
 
 sequence refusals_leak_nothing(const subject& s) {
-  return counted_rounds(s, {take(B), wait(A, 100ms), finish(A), release(B), release(A)});
+  if (s.cannot_try)
+    return counted_rounds(s, {take(B), wait(A, 100ms), finish(A), release(B), release(A)});
+  return counted_rounds(s,
+                        {take(B), try_once(A), wait(A, 100ms), finish(A), release(B), release(A)});
+}
+
+// A library may keep one node or row for each key, so growth here is only a note.
+sequence keys_leak_nothing(const subject& s) {
+  sequence planned = counted_rounds(s, {take(A), release(A)});
+  planned.fills_semaphore = false;
+  planned.steps.erase(std::ranges::find(planned.steps, action::stop_if_flat, &step::what),
+                      planned.steps.end());
+  std::uint8_t key = 0;
+  for (step& next : planned.steps) {
+    if (next.what == action::take) next.key = key++;
+  }
+  return planned;
 }
 
 sequence waits_leak_nothing(const subject& s) {

@@ -19,6 +19,9 @@ constexpr step take(std::uint8_t who, std::uint8_t key = 0) {
 constexpr step probe(std::uint8_t who, std::uint8_t key = 0) {
   return {action::probe, who, key};
 }
+constexpr step try_once(std::uint8_t who, std::uint8_t key = 0) {
+  return {action::try_once, who, key};
+}
 constexpr step guard(std::uint8_t who, duration span = {}) {
   return {action::guard, who, 0, span};
 }

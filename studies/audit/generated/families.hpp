@@ -1,9 +1,10 @@
 // The generated cases and their ids. An id and the seed determine the sequence:
 //
-//   generated.N          random steps by three clients
-//   generated.fault.N    a fault in one operation, and what the clients do next
-//   generated.threads.N  many threads and keys in one process
-//   ID.N                 the Nth mutation of the sequence ID
+//   generated.N           random steps by three clients
+//   generated.fault.N     a fault in one operation, and what the clients do next
+//   generated.threads.N   many threads and keys in one process
+//   generated.boundary.N  one of the first two, with boundary values as arguments
+//   ID.N                  the Nth mutation of the sequence ID
 #pragma once
 
 #include <cstdint>
@@ -45,6 +46,7 @@ std::optional<sequence> generated_sequence(const generator_setup& setup, std::st
 // The parts of generated_sequence(). Consecutive numbers cover the operations or shapes in turn.
 sequence fault_sequence(choices& pick, const request_counts& requests, std::uint64_t number);
 sequence thread_sequence(choices& pick, std::uint64_t number);
+sequence with_boundary_values(choices& pick, sequence made);
 sequence mutated(choices& pick, const request_counts& requests, const sequence& parent);
 
 }  // namespace lockmark::audit

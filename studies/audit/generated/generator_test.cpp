@@ -104,7 +104,7 @@ TEST(generated_families, use_every_dimension) {
   for (const sequence& made : many_sequences(s)) ids += id_of(made) + " ";
   // Next steps, gaps, a fault's kind, start, length and repeats, and threads, keys and modes.
   for (const char* part : {"-aa", "-oa", "-da", "-ca", "-sam2-", "-xa", ".f-a", ".g-a", "-e2",
-                           "-4 ", "-b ", "-x3", "-uh7", "r0w0"}) {
+                           "-4 ", "-b ", "-x3", "-uh7", "-ya", "m1-", "r0w0"}) {
     EXPECT_NE(ids.find(part), ids.npos) << part;
   }
 }

@@ -36,6 +36,7 @@ constexpr auto side_spellings = std::to_array<spelling<side>>({{side::own, 'o', 
 constexpr auto action_spellings = std::to_array<spelling<action>>({
     {action::take, 't', "acquires"},
     {action::probe, 'p', "tries"},
+    {action::try_once, 'y', "tries with no wait"},
     {action::guard, 'g', "keeps trying"},
     {action::wait, 'w', "waits"},
     {action::visit, 'v', "waits and then releases"},

@@ -17,7 +17,8 @@ void apply_safety_rules(const evidence& e, judgement& found) {
 }
 
 judgement by_severity(judgement found) {
-  std::ranges::stable_sort(found.violations, {}, &violation::broken);
+  std::ranges::stable_sort(found.violations, {},
+                           [](const violation& v) { return std::pair{v.broken, v.is_transient}; });
   return found;
 }
 
@@ -77,7 +78,8 @@ std::string cause_of(const history& h, const violation& v) {
   const call_record& c = *v.culprit;
   std::string cause = fmt::format("{}: {}", name_of(v.broken), name_of(c.what));
   if (v.broken == rule::error) return cause + " throws " + kind_of_error(c.error);
-  if (v.broken != rule::leftover || fault_during(h, c) == nullptr) return cause;
+  if (v.broken != rule::leftover || (fault_during(h, c) == nullptr && !c.was_kept_out()))
+    return cause;
   std::string last;
   for (const request_record& r : h.requests) {
     const bool is_part = r.process == c.process && r.at > c.began && r.at < c.ended;

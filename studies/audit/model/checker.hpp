@@ -23,6 +23,7 @@ enum class rule : std::uint8_t {
   false_loss,
   error,
   leftover,
+  stall,
   recovery,
   wake_up,
   early_refusal,
@@ -34,10 +35,10 @@ enum class rule : std::uint8_t {
 };
 
 // The stable ids, as in audit.json and accept files.
-inline constexpr std::array<std::string_view, 17> rule_names{
-    "harm",       "exclusion", "renewal",  "release",  "validity",  "tokens",
-    "false-loss", "error",     "leftover", "recovery", "wake-up",   "early-refusal",
-    "timeout",    "order",     "watchdog", "leak",     "convention"};
+inline constexpr std::array<std::string_view, 18> rule_names{
+    "harm",          "exclusion", "renewal",  "release",  "validity", "tokens",
+    "false-loss",    "error",     "leftover", "stall",    "recovery", "wake-up",
+    "early-refusal", "timeout",   "order",    "watchdog", "leak",     "convention"};
 
 std::string_view name_of(rule r);
 
@@ -57,12 +58,16 @@ struct violation {
   std::string clue{};  // see clues_to
 };
 
+// A report has one note for each topic.
+enum class note_topic : std::uint8_t { none, overrun, leftover, state_per_key };
+
 struct judgement {
   std::vector<violation> violations{};  // the most serious first
   // Bad outcomes that no correct lock with these features could have avoided.
   std::vector<std::string> limits{};
   std::string doubt{};  // a call failed without a fault, so the history proves less than it should
   std::string note{};   // behavior that breaks no rule, but that an application must expect
+  note_topic note_about = note_topic::none;
 
   std::size_t count(rule r) const;
   // Later steps would only show consequences. After a mere untrue result, they can show more bugs.

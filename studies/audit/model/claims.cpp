@@ -182,13 +182,11 @@ class claim_finder {
           return claims_[n].until > since && !is_displaced_before(claims_[n], since);
         });
     const bool was_disturbed = fault_between(history_, c.process, since, c.ended) != nullptr;
-    const bool hides_errors = fault != nullptr && c.succeeded() && !c.is_confirmed;
     // A scoped lock cannot repeat a failed release, so the lock must then end by itself.
     const bool is_abandoned = !c.reached_library;
     for (const std::size_t n : mine.held) claims_[n].limit = nullptr;
     end(mine.held, c.ended);
-    if (may_be_nested || hides_errors || is_abandoned ||
-        (was_disturbed && lock_.is_session_bound)) {
+    if (may_be_nested || is_abandoned || (was_disturbed && lock_.is_session_bound)) {
       claims_.push_back(leftover(c));
     }
   }

@@ -15,7 +15,7 @@ struct claim {
   time_point until = never;
   bool ends_by_expiry = false;
   bool is_in_call = false;  // it lasts as long as a call that suffers a fault
-  // If nobody is entitled meanwhile: why no lock of this kind can avoid being blocked.
+  // If nobody is entitled meanwhile: why the lock may still be blocked.
   const char* limit = nullptr;
 };
 

@@ -24,7 +24,7 @@ bool error_mentions(const call_record& c, std::initializer_list<std::string_view
 // released. A very short timeout can also pass before the first request.
 bool is_misuse(const evidence& e, const call_record& c, const hold* held) {
   if (c.what != operation::acquire) return held == nullptr || held->certain_until < c.began;
-  if (c.wait < 10ms) return true;
+  if (c.is_try() ? c.error.empty() : c.wait < 10ms) return true;
   if (held == nullptr) return false;
   if (held->is_certain_at(c.began)) return !e.lock.is_reentrant;
   return std::ranges::none_of(e.h.calls, [&](const call_record& other) {
@@ -45,7 +45,8 @@ bool is_explained_by_fault(const evidence& e, const call_record& c) {
 
 // A timeout that ends during a request leaves the outcome unknown, so an error is the true result.
 bool is_cut_off_by_timeout(const evidence& e, const call_record& c) {
-  return c.what == operation::acquire && e.lock.has_timeout && c.ended - c.began >= c.wait * 9 / 10;
+  return c.what == operation::acquire && e.lock.has_timeout && !c.is_try() &&
+         c.ended - c.began >= c.wait * 9 / 10;
 }
 
 // A server may abort one of two contending transactions. A library whose acquire otherwise works

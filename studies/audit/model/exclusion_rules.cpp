@@ -11,11 +11,9 @@ namespace {
 
 constexpr const char* false_renewal =
     "renew reports success although the client no longer holds the lock";
+constexpr const char* harmful_renewal = "renew shortens or ends another client's lease";
 constexpr const char* expired_waiter =
     "a waiter whose lease or session has expired is still granted the lock";
-constexpr const char* pause_limit =
-    "two holders after a pause or delay longer than the lease or session timeout (true of any such "
-    "lock without fencing tokens)";
 
 // Whether the watchdog has sent nothing for so long that the lease ended by itself.
 bool has_lapsed(const evidence& e, const hold& held, time_point at) {
@@ -73,9 +71,21 @@ const call_record* harmful_call(const evidence& e, const hold& earlier, const ho
   return found;
 }
 
+// Whether the later grant came one lease after a renewal by a former holder, whose lease is shorter
+// than that of the earlier hold. A watchdog's renewal is no call, so only the times show it.
+bool has_lease_of_former_holder(const evidence& e, const hold& earlier, const hold& later) {
+  return std::ranges::any_of(e.holds, [&](const hold& former) {
+    const call_record& old = *former.grant;
+    const fault_record* const stall =
+        fault_between(e.h, old.process, earlier.since(), later.since());
+    return old.key == earlier.grant->key && old.lease < earlier.grant->lease && stall != nullptr &&
+           later.since() > later_by(stall->ended, old.lease - lease_margin(e.lock));
+  });
+}
+
 const char* harm_by(const call_record& c) {
   if (c.what == operation::release) return "release can delete another client's lock";
-  if (c.what == operation::renew) return "renew shortens or ends another client's lease";
+  if (c.what == operation::renew) return harmful_renewal;
   return "an acquire that fails can free another client's lock";
 }
 
@@ -155,6 +165,10 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
   if (later.grant->what == operation::renew || follows_renewal) {
     v.broken = rule::renewal;
     v.finding = false_renewal;
+  } else if (has_lease_of_former_holder(e, earlier, later)) {
+    v.broken = rule::harm;
+    v.finding = harmful_renewal;
+    v.clue = "harm: renew";
   } else if (const call_record* const c = harmful_call(e, earlier, later); c != nullptr) {
     v.broken = rule::harm;
     v.finding = harm_by(*c);
@@ -176,48 +190,6 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
     v.finding += ", and the second acquire sent no request to the server";
   }
   return v;
-}
-
-const char* limit_for(const evidence& e, const hold& stale) {
-  const lock_contract& lock = e.lock;
-  const disruption by = stale.exposed_by != nullptr ? stale.exposed_by->what : disruption::pause;
-  if (by == disruption::server_loss && !lock.keeps_data) {
-    return "two holders after a restart or failover, because the server does not keep its locks";
-  }
-  if (lock.is_connection_bound()) {
-    return "two holders after a lost connection, which ends a session-bound lock";
-  }
-  const bool is_told = std::ranges::any_of(
-      e.h.notices, [&stale](const loss_notice& n) { return n.at == stale.given_up_at; });
-  if (is_told && by != disruption::pause) {
-    return "two holders after a long delay, until the library reports the loss";
-  }
-  if (by == disruption::delay || by == disruption::reset || by == disruption::error) {
-    return "a renewal that hangs or fails for longer than the lease loses the lock";
-  }
-  return pause_limit;
-}
-
-// `stale` believes that it holds the lock at `at`, but a correct lock can have lost it.
-void judge_stale_hold(const evidence& e, const hold& stale, const hold& other, time_point at,
-                      judgement& found) {
-  const call_record& promise = stale.promise();
-  const bool has_own_promise = e.lock.reports_validity && e.lock.has_fixed_lease() &&
-                               promise.valid_until != never && stale.exposed_by == nullptr;
-  const bool is_disturbed = stale.exposed_by != nullptr ||
-                            fault_between(e.h, promise.process, promise.began, at) != nullptr;
-  if (has_own_promise && at < promise.valid_until - lease_margin(e.lock)) {
-    found.violations.push_back(
-        {rule::validity,
-         is_disturbed ? "the reported validity ignores a delay, so an expired grant looks valid"
-                      : "another client gets the lock while the reported validity has not ended",
-         "counts on the lock for another " + in_milliseconds(promise.valid_until - at) +
-             ", although another client holds it",
-         promise.client, at, &promise});
-    return;
-  }
-  const bool is_fenced = e.lock.has_tokens && stale.grant->token < other.grant->token;
-  if (is_disturbed && !is_fenced) found.limits.emplace_back(limit_for(e, stale));
 }
 
 std::vector<const call_record*> grants_of(const std::vector<const hold*>& holds) {

@@ -50,6 +50,7 @@ struct call_record {
   bool has_crashed = false;  // the process ended by itself
 
   bool succeeded() const { return got == reply::success; }
+  bool is_try() const { return what == operation::acquire && wait == duration{}; }
   bool was_kept_out() const { return got == reply::busy || got == reply::timed_out; }
   bool failed() const { return got == reply::error || got == reply::unavailable; }
   bool is_definite() const { return succeeded() || was_kept_out() || got == reply::not_owner; }

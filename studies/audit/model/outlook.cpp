@@ -84,7 +84,7 @@ bool cancels(const lock_contract& lock, const history& h, const fault_record& f,
 }
 
 time_point due_at(const lock_contract& lock, const history& h, const call_record& c) {
-  if (c.what == operation::acquire && !lock.has_timeout) {
+  if (c.what == operation::acquire && !lock.has_timeout && !c.is_try()) {
     const auto is_cancel = [&](const fault_record& f) { return cancels(lock, h, f, c); };
     if (std::ranges::none_of(h.faults, is_cancel)) return never;
   }

@@ -25,10 +25,10 @@ story lost_reply_to_acquire(lock_contract lock, reply got) {
   return s;
 }
 
-TEST(model_leftover, after_an_error_is_a_limit_but_after_a_refusal_a_bug) {
+TEST(model_leftover, after_an_error_is_a_note_but_after_a_refusal_a_bug) {
   story error = lost_reply_to_acquire(lasting_lease, reply::error);
   keep_out(error, 20, 4000);
-  EXPECT_THAT(error.verdict(), StartsWith("LIMIT: after an error"));
+  EXPECT_THAT(error.verdict(), StartsWith("NOTE: after an error"));
   story refused = lost_reply_to_acquire(lasting_lease, reply::timed_out);
   keep_out(refused, 20, 4000);
   EXPECT_EQ(refused.verdict(), "leftover: acquire reports failure but leaves the lock taken");
@@ -62,7 +62,7 @@ TEST(model_leftover, a_failed_release_must_be_repeatable) {
   s.release(0, 10, 20, reply::error);
   s.fault(0, disruption::reset, 12, 13);
   keep_out(s, 100, 4000);
-  EXPECT_THAT(s.verdict(), StartsWith("LIMIT"));
+  EXPECT_THAT(s.verdict(), StartsWith("NOTE"));
   s.release(0, 30, 31, reply::not_owner);
   EXPECT_THAT(s.verdict(), HasSubstr("cannot be repeated"));
 }
@@ -77,7 +77,7 @@ TEST(model_leftover, a_scoped_lock_must_end_by_itself_after_a_failed_release) {
     keep_out(s, 100, kept_out_until);
     return s.verdict();
   };
-  EXPECT_THAT(verdict(lasting_lease, 4000), StartsWith("LIMIT"));
+  EXPECT_THAT(verdict(lasting_lease, 4000), StartsWith("NOTE"));
   EXPECT_THAT(verdict(with_watchdog, 60'000), HasSubstr("cannot be repeated"));
   EXPECT_THAT(verdict(with_session, 60'000), HasSubstr("cannot be repeated"));
 }

@@ -87,8 +87,10 @@ std::optional<violation> judge_refusal_of_free_lock(const evidence& e, const cal
   if (!has_not_asked && !had_settled(e, c, sent.empty() ? c.began : sent.back()->at))
     return std::nullopt;
   const bool has_polled = 2 * distinct(sent, &request_record::name).size() < sent.size();
-  const bool may_be_slowness = c.ended - c.began > c.wait / 2 && !has_polled;
-  if (may_be_slowness && c.wait < 1s) return std::nullopt;
+  // A try has no timeout that could pass, but its adapter may use a short one.
+  const duration prompt = c.is_try() ? clock_rounding : c.wait / 2;
+  const bool may_be_slowness = c.ended - c.began > prompt && !has_polled;
+  if (may_be_slowness && c.wait < 1s && !c.is_try()) return std::nullopt;
   return violation{.broken = rule::leftover,
                    .detail = "is refused, although nobody holds the lock or waits for it",
                    .client = c.client,

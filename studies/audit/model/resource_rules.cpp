@@ -31,6 +31,18 @@ const char* kind_of_round(const evidence& e) {
   return has_waiter ? "wait for the lock" : "acquire and release";
 }
 
+void note_state_per_key(const evidence& e, judgement& found) {
+  std::vector<std::string> grown;
+  for (const auto& [what, last] : e.h.counts.back()) {
+    if (!stays_grown(e.h, what)) continue;
+    grown.push_back(fmt::format("{} {}", last - found_in(e.h.counts[0], what), what));
+  }
+  if (grown.empty()) return;
+  found.note = fmt::format("state stays behind for each key: {} released keys left {}",
+                           2 * rounds_per_count, joined(grown));
+  found.note_about = note_topic::state_per_key;
+}
+
 // The time until the process uses the key again.
 time_point idle_until(const history& h, const call_record& release) {
   for (const call_record& c : h.calls) {
@@ -55,6 +67,8 @@ bool keeps_connecting(const history& h) {
 
 void check_leaks(const evidence& e, judgement& found) {
   if (e.h.counts.empty()) return;
+  const auto is_for_other_key = [](const call_record& c) { return c.key >= rounds_per_count; };
+  if (std::ranges::any_of(e.h.calls, is_for_other_key)) return note_state_per_key(e, found);
   for (const auto& [what, last] : e.h.counts.back()) {
     if (!stays_grown(e.h, what)) continue;
     std::uint64_t rounds = 2 * rounds_per_count;

@@ -70,13 +70,23 @@ void judge_success(const evidence& e, const call_record& c, const hold* held, ju
   }
 }
 
-// The time until which the hold would have been certain if its client had not given it up.
-bool was_safe_until(const evidence& e, const hold& held, time_point t) {
+// Whether the fault only held back a message of the watchdog, and the call did not wait for it.
+bool is_overtaken(const evidence& e, const fault_record& f, const call_record& c) {
+  return e.lock.has_watchdog && f.what == disruption::delay && !can_end_hold(e.lock, f) &&
+         f.began < c.began && c.ended < f.ended;
+}
+
+// Whether the hold would have been certain throughout the call if its client had not given it up.
+bool was_safe_during(const evidence& e, const hold& held, const call_record& c) {
   const call_record& promise = held.promise();
-  if (fault_between(e.h, promise.process, held.grant->began, t) != nullptr) return false;
+  const auto disturbs = [&](const fault_record& f) {
+    return f.hits(c.process) && f.began <= c.ended && f.ended >= held.grant->began &&
+           !is_overtaken(e, f, c);
+  };
+  if (std::ranges::any_of(e.h.faults, disturbs)) return false;
   if (!e.lock.has_fixed_lease()) return true;
   const time_point start = held.renewal != nullptr ? promise.began : held.granted_after;
-  return t < std::min(start + promise.lease, promise.valid_until) - lease_margin(e.lock);
+  return c.ended < std::min(start + promise.lease, promise.valid_until) - lease_margin(e.lock);
 }
 
 // An error reply has no effect, so the holder is still the owner when it repeats the request. If
@@ -107,7 +117,7 @@ std::string clue_to_refusal(const evidence& e, const call_record& c, const hold&
 
 void judge_refusal(const evidence& e, const call_record& c, const hold* held, judgement& found) {
   if (held == nullptr || held->certain_until < c.began) return;
-  if (!was_safe_until(e, *held, c.ended)) {
+  if (!was_safe_during(e, *held, c)) {
     if (!has_released_despite_errors(e, c, *held)) return;
     found.violations.push_back(
         {rule::release, "after an error reply, release frees the lock but reports that it was lost",
@@ -216,8 +226,13 @@ void check_notices(const evidence& e, judgement& found) {
     });
     if (!is_harmless || is_serious) continue;
     if (e.lock.has_watchdog && !is_released && may_be_blocked(e, *last, n.at)) {
-      found.limits.emplace_back(
-          "a client that stalls between the steps of an operation can block the holder's renewals");
+      found.violations.push_back(
+          {.broken = rule::stall,
+           .finding = "a client that stalls between two requests blocks the holder's renewals",
+           .detail = "loses its lock, although nothing has disturbed it",
+           .client = told,
+           .at = n.at,
+           .clue = stalled_call});
       continue;
     }
     found.violations.push_back(

@@ -15,6 +15,12 @@ struct evidence {
   std::vector<hold> holds;
 };
 
+// One client's uninterrupted attempts to acquire one key.
+struct pursuit {
+  const call_record* first;
+  const call_record* last;
+};
+
 // Findings that one bug can give with and without a fault. See without_fault().
 inline constexpr const char* release_leaves_lock =
     "release reports success but leaves the lock taken";
@@ -36,6 +42,14 @@ bool depends_on_watchdog(const lock_contract& lock, const hold& held, time_point
 // A clue if the call's wrong result may belong to an earlier request whose reply was late.
 std::string late_reply_clue(const history& h, const call_record& c);
 
+// limit_rules.cpp. `stale` believes that it holds the lock at `at`, but can have lost it.
+void judge_stale_hold(const evidence& e, const hold& stale, const hold& other, time_point at,
+                      judgement& found);
+// Judges a client that is kept out by another's failed or stalled call.
+void judge_blocking(const evidence& e, const std::vector<claim>& claims, const pursuit& p,
+                    judgement& found);
+inline constexpr const char* stalled_call = "a stalled call blocks other clients";
+
 // result_rules.cpp
 void check_results(const evidence& e, judgement& found);
 void check_notices(const evidence& e, judgement& found);
@@ -53,6 +67,13 @@ std::optional<violation> find_wrong_refusal(const evidence& e, const std::vector
 
 // key_rules.cpp
 void blame_other_key(const evidence& e, judgement& found);
+
+// blame.cpp
+// `p` was not served by `due`, although a correct lock would have been free since `free_since`.
+violation explain_wait(const evidence& e, const pursuit& p, time_point free_since, time_point due);
+// Adds the finding to a result of find_wrong_refusal().
+violation explain_refusal(const evidence& e, violation v);
+inline constexpr const char* instant_refusal = "acquire is refused at once";
 
 // progress_rules.cpp
 void check_waiters(const evidence& e, judgement& found);

@@ -39,7 +39,8 @@ TEST(model_exclusion, a_holder_that_is_told_of_the_loss_is_not_entitled) {
     s.fault(0, disruption::outage, 100, 12'000);
     if (is_told) s.tell_loss(0, 7000);
     s.acquire(1, 200, 8100);
-    EXPECT_THAT(s.verdict(), StartsWith(is_told ? "PASS" : "LIMIT: two holders after a pause"));
+    EXPECT_THAT(s.verdict(),
+                StartsWith(is_told ? "PASS" : "LIMIT: two holders after a long delay"));
   }
 }
 
@@ -80,9 +81,9 @@ story delayed_grant(lock_contract lock, std::uint64_t delayed_token = 0) {
   return s;
 }
 
-TEST(model_exclusion, a_delayed_grant_is_a_limit_unless_the_library_vouches_for_it) {
+TEST(model_exclusion, a_grant_that_expired_on_its_way_must_not_look_valid) {
   story s = delayed_grant(short_lease);
-  EXPECT_THAT(s.verdict(), StartsWith("LIMIT"));
+  EXPECT_THAT(s.verdict(), StartsWith("validity: acquire reports success"));
   s.lock.reports_validity = true;
   s.events.calls[0].valid_until = story::at(4500);
   EXPECT_THAT(s.verdict(), StartsWith("validity: the reported validity ignores a delay"));
@@ -94,7 +95,7 @@ TEST(model_exclusion, a_delayed_grant_is_not_taken_for_a_fresh_one_after_the_oth
   story s = delayed_grant(short_lease);
   s.release(1, 2100, 2101);
   s.acquire(2, 2600, 2601);
-  EXPECT_THAT(s.verdict(), StartsWith("LIMIT"));
+  EXPECT_THAT(s.verdict(), StartsWith("validity: acquire reports success"));
 }
 
 TEST(model_exclusion, readers_share_and_a_semaphore_counts) {
@@ -180,7 +181,8 @@ TEST(model_renewal, must_not_succeed_after_another_client_got_the_lock) {
     s.acquire(1, 60, 2060);
     for (int ms = 61; ms < 2060; ms += 20) s.request(1, "SET", ms);
     if (!is_atomic) s.request(0, "PEXPIRE", 2551);
-    EXPECT_THAT(s.verdict(), StartsWith(is_atomic ? "LIMIT" : "renewal: renew reports success"));
+    EXPECT_THAT(s.verdict(), StartsWith(is_atomic ? "renewal: a renewal that outlasted"
+                                                  : "renewal: renew reports success"));
   }
 }
 
@@ -287,7 +289,7 @@ TEST(model_loss, can_be_caused_by_a_waiter_that_stalls_in_a_transaction) {
     s.acquire(1, 10, 9010, reply::error);
     s.fault(1, disruption::delay, 20, stall_ends);
     s.tell_loss(0, 8100);
-    EXPECT_THAT(s.verdict(), StartsWith(stall_ends == 500 ? "false-loss" : "LIMIT"));
+    EXPECT_THAT(s.verdict(), StartsWith(stall_ends == 500 ? "false-loss" : "stall"));
   }
 }
 

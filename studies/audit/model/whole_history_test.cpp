@@ -140,7 +140,7 @@ TEST(model_queues, excuse_only_a_waiter_that_could_not_withdraw) {
                 StartsWith("leftover: acquire reports failure"));
   }
   EXPECT_THAT(after_failed_waiter(true, disruption::outage, reply::error, 4000),
-              StartsWith("LIMIT: a waiter that cannot reach"));
+              StartsWith("NOTE: a waiter that cannot reach"));
 }
 
 TEST(model_queues, blame_a_lost_clean_up_on_its_waiter) {

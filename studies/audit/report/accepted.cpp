@@ -53,7 +53,11 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
 // variant of a lost reply, and each error of the usual one. A generated sequence can be a variant
 // of any case, and a file cannot name all that a search plays.
 std::string originals_of(const case_result& c) {
-  if (c.id.starts_with("generated.")) return "*";
+  // The same holds for boundary values and overlaps, which older files do not list.
+  for (const char* const variant :
+       {"generated.", "try.", "timeout.shortest", "lease.fraction", "renew.overlap-"}) {
+    if (c.id.starts_with(variant)) return "*";
+  }
   const std::vector<std::string_view> parts = split(c.id, '.');
   if (parts.size() != 3 || (parts[1] != "close" && !parts[1].starts_with("error-"))) return "";
   return fmt::format("{}.{}.{}", parts[0], parts[1] == "close" ? "lost-reply" : "error-reply",

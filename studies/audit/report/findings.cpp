@@ -19,11 +19,31 @@ bool is_same_finding(const attempt& a, const attempt& b) {
   return a.cause == b.cause;
 }
 
-// The case with the lowest rank is shown. An empty trace proves nothing, however short it is.
+// How much a reader must follow: the steps of the faults, how many seconds they last, and the
+// clients. The last intervention in a trace is the violation itself.
+auto complexity_of(const case_result& c) {
+  const std::vector<trace_event>& events = c.shown.events;
+  std::vector<duration> faults;
+  for (const trace_event& e : events) {
+    if (e.kind == event_kind::intervention) faults.push_back(e.at);
+  }
+  if (!faults.empty()) faults.pop_back();
+  const auto seconds =
+      faults.empty() ? 0 : (faults.back() - faults.front()) / std::chrono::seconds{1};
+  // In a race, the audit only chooses an order of requests, and nothing breaks.
+  const bool breaks_something = !faults.empty() && c.id.find(".race.") == std::string::npos;
+  return std::tuple{breaks_something, faults.size(), seconds,
+                    distinct(events, &trace_event::who).size()};
+}
+
+// A finding is headed by its simplest case among those that always break its most serious rule. An
+// empty trace proves nothing, however short it is.
 auto rank_as_example(const case_result* c) {
-  const auto severity = std::ranges::find_first_of(rule_names, c->shown.rules) - rule_names.begin();
-  return std::tuple{c->is_accepted, severity, -std::int64_t{c->failures}, c->shown.events.empty(),
-                    c->shown.events.size()};
+  const attempt& shown = c->shown;
+  const auto severity = std::ranges::find_first_of(rule_names, shown.rules) - rule_names.begin();
+  return std::tuple{c->is_accepted,       severity,          c->failures < c->attempts,
+                    shown.events.empty(), complexity_of(*c), -std::int64_t{c->failures},
+                    shown.events.size()};
 }
 
 // "a.b.1, a.b.2, a.c.1" becomes "a.b.1-2, a.c.1".

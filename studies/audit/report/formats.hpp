@@ -45,7 +45,7 @@ verdicts::ledger ledger_of(const audit_result& r);
 std::string title_of(const audit_result& r);
 // "1 finding: 3 FAIL, 2 LIMIT, 61 PASS, 40 SKIP in 31 s"
 std::string summary_of(const audit_result& r);
-// "FAILED: 2 bugs found in 140 cases.", or why the audit cannot tell, or that it found none.
+// "FAILED: 2 findings in 140 cases.", or why the audit cannot tell, or that it found none.
 std::string answer_of(const audit_result& r, const verdicts::verdict& v);
 // The sentence that goes with the summary if the cases cannot support a pass. Otherwise empty.
 std::string doubt_of(const audit_result& r);

@@ -81,21 +81,22 @@ TEST(audit_report, fits_many_bugs_on_one_screen_and_counts_the_rest) {
   const std::string text = audit_screen(r);
   EXPECT_LE(std::ranges::count(text, '\n'), 23);
   EXPECT_THAT(text, HasSubstr("More in the report: FAIL (18), LIMIT (1)\n\n"
-                              "FAILED: 30 bugs found in 34 cases.\nSee the proof: lockmark audit"));
+                              "FAILED: 30 findings in 34 cases.\nSee the proof: lockmark audit"));
 }
 
 TEST(audit_report, says_no_bugs_only_if_the_cases_support_it) {
   audit_result r = sample_audit();
   r.cases.resize(2);
   EXPECT_THAT(audit_screen(r),
-              HasSubstr("PASS with reservations: no bugs found in 2 cases. It has 1 weakness"));
+              HasSubstr("PASS with reservations: no findings in 2 cases. It has 1 weakness"));
   r.cases.resize(9, {"watchdog.kept", "", {verdict::skip, "no watchdog"}});
-  EXPECT_THAT(audit_screen(r), HasSubstr("no bugs found in 2 cases (most were skipped)."));
+  EXPECT_THAT(audit_screen(r), HasSubstr("no findings in 2 cases (most were skipped)."));
   r.doubt = "no fault struck";
   EXPECT_THAT(audit_screen(r), testing::EndsWith("INCONCLUSIVE: no fault struck\n"));
   r.doubt.clear();
   r.is_complete = false;
-  EXPECT_THAT(audit_screen(r), testing::AllOf(HasSubstr("UNDECIDED"), Not(HasSubstr("no bugs"))));
+  EXPECT_THAT(audit_screen(r),
+              testing::AllOf(HasSubstr("UNDECIDED"), Not(HasSubstr("no findings"))));
 }
 
 TEST(audit_report, shows_a_whole_proof_and_keeps_the_lines_of_a_stack_trace) {

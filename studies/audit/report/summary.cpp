@@ -118,10 +118,14 @@ std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
   }
   std::vector<finding_group> bugs = grouped(r, verdict::fail);
   const std::size_t accepted = std::erase_if(bugs, [](const auto& g) { return g.is_accepted; });
-  std::string text =
-      fmt::format("{}: {} found in {}", v.word(),
-                  bugs.empty() ? "no bugs" : counted(bugs.size(), "bug"), counted(judged, "case"));
-  if (2 * judged < r.cases.size()) text += " (most were skipped)";
+  std::string text = fmt::format("{}: {} in {}", v.word(),
+                                 bugs.empty() ? "no findings" : counted(bugs.size(), "finding"),
+                                 counted(judged, "case"));
+  if (!r.is_complete) {
+    text += " (unfinished)";
+  } else if (2 * judged < r.cases.size()) {
+    text += " (most were skipped)";
+  }
   text += accepted == 0 ? "." : fmt::format(", apart from {} that you accepted.", accepted);
   if (bugs.empty()) {
     if (v.is() == verdicts::grade::fail) return v.headline();

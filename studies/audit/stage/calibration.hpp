@@ -20,7 +20,12 @@ task<std::string> try_client(bench& on);
 // takes over.
 task<void> calibrate_expiry(bench& on);
 
-// The rest is shared by those two.
+// Sets subject::cannot_try, and explains it in a remark.
+task<void> calibrate_tries(bench& on);
+// Sets subject::can_mix_leases. It takes a lease, so it is called only if a case needs it.
+task<void> calibrate_mixed_leases(bench& on);
+
+// The rest is shared by those.
 
 // Adds an undeclared feature. `sign` says what gave it away.
 void notice_feature(bench& on, features added, const std::string& name, const std::string& sign);

@@ -30,6 +30,7 @@ task<std::vector<client*>> join_cast(stage& s, const sequence& plan, clients& al
     std::vector<client*>& neighbors = by_process[member.process];
     if (neighbors.empty()) {
       role as = role_in(s.about(), plan, member.uses);
+      if (member.has_long_lease) as.lease = long_lease;
       as.is_victim = is_victim_process(s.about(), plan, member.process);
       as.clients = static_cast<std::uint32_t>(
           std::ranges::count(plan.cast, member.process, &cast_member::process));

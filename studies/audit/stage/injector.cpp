@@ -49,7 +49,7 @@ bool injector::stops_at_reply() const {
   if (what == fault_kind::cancel) return !victim_.who.held_key();
   return what == fault_kind::lost_reply || what == fault_kind::late_reply ||
          what == fault_kind::slow_reply || what == fault_kind::delayed_reply ||
-         what == fault_kind::kill || what == fault_kind::close;
+         what == fault_kind::kill || what == fault_kind::close || what == fault_kind::held_reply;
 }
 
 void injector::arm() {
@@ -133,6 +133,21 @@ void injector::deliver() {
   notes.end_faults(victim_.who.state().process);
   victim_.who.resume();
   victim_.who.network().resume();
+}
+
+// The caller finds its reply when it resumes, as if it had paused just before the request.
+// Otherwise its socket timeout would fail the call, and hide what the late request has done.
+task<void> injector::deliver_during_pause() {
+  if (matched_->requests == 0 || victim_.who.process().external == nullptr) co_return;
+  recorder& notes = *stage_.notes();
+  const std::size_t held = std::exchange(matched_->requests, 0) - 1;
+  notes.events.requests.at(held).at = notes.stamp();
+  victim_.who.network().set(proxy_mode::pass);
+  victim_.who.network().resume();
+  const std::function<bool()> has_reply = [&notes, held] {
+    return notes.events.requests.at(held).answered != never;
+  };
+  co_await clients_.work_until(stage_.in(100ms), has_reply);
 }
 
 void injector::reset() {
@@ -245,7 +260,7 @@ task<void> injector::strike_message() {
   } else if (can_repeat(what)) {
     break_connection();
   } else {
-    stage_.note(who, "this request is held back");
+    stage_.note(who, stops_at_reply() ? "this reply is held back" : "this request is held back");
   }
 }
 
@@ -318,11 +333,13 @@ task<void> injector::end() {
                            : what == fault_kind::pause       ? "resumed"
                            : what == fault_kind::race || what == fault_kind::cache_miss
                                ? "the request is delivered"
-                           : what == fault_kind::outage ? "the server is reachable again"
+                           : what == fault_kind::held_reply ? "the reply is delivered"
+                           : what == fault_kind::outage     ? "the server is reachable again"
                            : what == fault_kind::latency || what == fault_kind::minority_outage
                                ? "the network works normally again"
                                : nullptr;
   if (text == nullptr) co_return;
+  if (what == fault_kind::pause) co_await deliver_during_pause();
   stage_.note(victim_.who, text);
   if (what == fault_kind::outage) matched_->requests = 0;
   deliver();

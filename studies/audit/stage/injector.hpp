@@ -52,6 +52,7 @@ class injector {
   task<void> disturb_servers();
   task<void> outlast_timeout(duration longest);
   void begin_delay(disruption what);
+  task<void> deliver_during_pause();
   void deliver();
   void reset();
 

@@ -119,9 +119,9 @@ class player {
     for (const injector& f : faults_) {
       if (f.missed() != nullptr) stage::miss_premise(verdict::skip, premise::fault, f.missed());
     }
-    // A limit explains why the lock was unavailable.
-    if (!stage_.judge().limits.empty() && plan_.faults.size() > count_faults(fault_kind::latency))
-      return;
+    const judgement found = stage_.judge();
+    const bool was_unavailable = !found.limits.empty() || found.note_about == note_topic::leftover;
+    if (was_unavailable && plan_.faults.size() > count_faults(fault_kind::latency)) return;
     const auto numbers = distinct(cast_, [](const client* c) { return c->who.state().number; });
     const auto unmet = find_unmet_premise(plan_, lock(), stage_.history_so_far(), numbers);
     if (!unmet) return;
@@ -159,11 +159,16 @@ class player {
   // With a watchdog, a fault at a renewal strikes the watchdog's next request instead.
   bool renews_by_call() const { return about().can_renew() && !about().renews_itself; }
 
+  bool is_try(const step& next) const {
+    return next.what == action::try_once && !about().cannot_try;
+  }
+
   void start_waiting(const step& next, client& c, duration grace) {
     const bool visits = next.what == action::visit || next.what == action::churn;
     duration wait = visits || next.what == action::wait ? patience : usual_call_wait;
     if (next.what == action::wait && next.span > 0s) wait = next.span;
-    if (lock().waits && lock().has_timeout) {
+    if (is_try(next)) wait = 0s;
+    if (is_try(next) || (lock().waits && lock().has_timeout)) {
       stage_.notes()->log.add(c.who.name(), event_kind::call,
                               "acquire starts with a timeout of " + in_milliseconds(wait));
     }
@@ -203,7 +208,11 @@ class player {
   task<void> perform_acquire(const step& next, client& c) {
     if (next.what == action::guard) {
       co_await guard(c, next.key, next.span);
-    } else if (next.what == action::take || next.what == action::probe) {
+    } else if (is_try(next)) {
+      start_waiting(next, c, lock().tolerance);
+      co_await clients_.attend(c);
+    } else if (next.what == action::take || next.what == action::probe ||
+               next.what == action::try_once) {
       co_await acquire(c, next.key, next.what == action::take);
     } else {
       start_waiting(next, c, lock().tolerance);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "studies/audit/model/checker.hpp"
 #include "studies/audit/stage/trace.hpp"
 
 namespace lockmark::audit {
@@ -28,6 +29,7 @@ inline constexpr std::string_view hold = "hold";      // the lock was granted
 inline constexpr std::string_view wait = "wait";      // a client waited for it
 inline constexpr std::string_view fault = "fault";    // every fault struck
 inline constexpr std::string_view expiry = "expiry";  // a lease or session ended
+inline constexpr std::string_view exists = "case";    // the lock has the case that --case names
 }  // namespace premise
 
 struct attempt {
@@ -41,10 +43,11 @@ struct attempt {
   std::string note{};           // see judgement
   std::string unmet_premise{};  // the finding then says why
   // The rest only helps to decide the verdict of a case, and is not saved.
-  bool is_proof = false;             // two holders that no stall can explain
-  bool is_fault_free = false;        // the failure needed no fault
-  bool may_be_slowness = false;      // see violation
-  bool is_immediate = false;         // the same
+  bool is_proof = false;         // two holders that no stall can explain
+  bool is_fault_free = false;    // the failure needed no fault
+  bool may_be_slowness = false;  // see violation
+  bool is_immediate = false;     // the same
+  note_topic note_about = note_topic::none;
   std::vector<std::string> clues{};  // see clues_to
   std::set<std::size_t> patterns{};  // see patterns_in
 };

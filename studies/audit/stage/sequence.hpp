@@ -17,6 +17,7 @@ namespace lockmark::audit {
 enum class action : std::uint8_t {
   take,           // acquires, and waits as long as a correct lock could make it wait
   probe,          // one short attempt if the lock is taken, otherwise the same as `take`
+  try_once,       // one acquire with a wait of zero; the same as `probe` if subject::cannot_try
   guard,          // tries to get in for `span`, or while another client is entitled to the lock
   wait,           // starts an acquire with the timeout `span`
   visit,          // starts an acquire, and releases `span` after the grant
@@ -63,6 +64,7 @@ enum class fault_kind : std::uint8_t {
   cancel,
   race,        // the request is held back while other steps run
   cache_miss,  // the same, and then the server has forgotten the request's script, if it has one
+  held_reply,  // the reply is held back while other steps run
   error_reply,
   outage,
   latency,
@@ -96,7 +98,8 @@ struct fault {
 
 struct cast_member {
   side uses = side::own;
-  std::uint8_t process = 0;  // its clients use the same side, unless subject::can_mix_modes()
+  std::uint8_t process = 0;     // its clients use the same side, unless subject::can_mix_modes()
+  bool has_long_lease = false;  // whatever the pace; REQUIRES: subject::can_mix_leases
 
   bool operator==(const cast_member&) const = default;
 };
@@ -129,8 +132,9 @@ constexpr bool can_repeat(fault_kind what) {
 
 // Whether the step starts to acquire a key that the client does not hold.
 constexpr bool is_acquiring(action what) {
-  return what == action::take || what == action::probe || what == action::guard ||
-         what == action::wait || what == action::visit || what == action::churn;
+  return what == action::take || what == action::probe || what == action::try_once ||
+         what == action::guard || what == action::wait || what == action::visit ||
+         what == action::churn;
 }
 
 inline constexpr const char* unknown_protocol = "an error reply requires a known protocol";

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <future>
+#include <set>
 #include <span>
 #include <stdexcept>
 #include <utility>
@@ -150,6 +151,7 @@ void stage::add_verdict(attempt& result) {
   const judgement found = judge();
   const history& h = notes_->events;
   result.note = found.note;
+  result.note_about = found.note_about;
   if (found.violations.empty()) {
     if (result.is == verdict::fail) {
       result.rules = {std::string(name_of(rule::convention))};
@@ -364,16 +366,24 @@ void stage::report_late_crash(const party& who) {
 void stage::observe(const std::shared_ptr<seat>& first) {
   actor& in = *first->place.in;
   const seat* const who = first.get();
-  in.observers[who->place.client] = [this, who, is_shared = in.profile.is_shared](
-                                        std::uint64_t connection, const wire_message& m) {
+  in.observers[who->place.client] = [this, who, is_shared = in.profile.is_shared,
+                                     on_our_key = std::set<std::uint64_t>{}](
+                                        std::uint64_t connection, const wire_message& m) mutable {
     if (m.role == wire_role::background) return;
     const std::optional<std::uint32_t> named = key_named_in(m);
     // In a shared process, a request without a key is ours if no other call is running.
-    const bool is_only_caller =
-        who->place.in->calls_in_progress == 1 && who->last_call && who->last_call->is_running();
-    const bool may_be_ours = named || ((!is_shared || is_only_caller) && !is_for_other_key(m));
-    if (m.role != wire_role::reply && !may_be_ours) return;
-    notes_->add_message(who->process, connection, named, m);
+    const bool is_calling = who->last_call && who->last_call->is_running();
+    const bool is_only_caller = who->place.in->calls_in_progress == 1 && is_calling;
+    const bool is_reply = m.role == wire_role::reply;
+    if (!is_reply && !named && is_for_other_key(m)) {
+      on_our_key.erase(connection);
+      return;
+    }
+    if (named) on_our_key.insert(connection);
+    const bool is_ours = is_reply || named || !is_shared || is_only_caller;
+    if (is_ours) notes_->add_message(who->process, connection, named, m);
+    // It is probably ours if it follows one of ours, which is enough for the trace.
+    if (!is_ours && !(is_calling && on_our_key.contains(connection))) return;
     notes_->log.add(who->name, connection, m, named.value_or(0));
   };
   in.loss_observers[who->place.client] = [this, who](std::optional<std::uint32_t> client,

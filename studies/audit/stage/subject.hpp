@@ -51,6 +51,8 @@ struct subject {
   bool cannot_take_over = false;   // nobody gets the lock of a dead holder soon enough for a case
   duration own_lease{};            // the library uses it whatever it is asked for; zero if none
   duration own_session_timeout{};  // the same
+  bool cannot_try = false;         // an acquire with a wait of zero is not a single attempt
+  bool can_mix_leases = false;     // each hold lasts for its own lease, whatever other clients use
   bool hides_keys = false;         // its requests do not contain the name of their key
   bool has_unknown_keys = false;   // nor a hash of it
   bool bypasses_proxy = false;     // it is then treated as `in_process`
@@ -124,9 +126,10 @@ std::uint32_t most_holders(const subject& s);
 
 // All clients of a case have the same lease and session timeout, as in a deployment.
 enum class pace : std::uint8_t {
-  lasting,   // both outlast the case, so that a leftover lock cannot expire unnoticed
-  expiring,  // both are short
-  roomy,     // a watchdog's lease leaves room for the library's retries
+  lasting,     // both outlast the case, so that a leftover lock cannot expire unnoticed
+  expiring,    // both are short
+  roomy,       // a watchdog's lease leaves room for the library's retries
+  fractional,  // the lease is just short of a whole number of seconds
 };
 
 inline constexpr duration long_lease = std::chrono::seconds{60};

@@ -60,7 +60,7 @@ class story {
     return check_history(lock, events);
   }
 
-  // "RULE: finding", "LIMIT: text", "DOUBT: text" or "PASS".
+  // "RULE: finding", "LIMIT: text", "DOUBT: text", "NOTE: text" about a leftover, or "PASS".
   std::string verdict(int now = 0) {
     const judgement found = judge(now);
     if (!found.violations.empty()) {
@@ -68,6 +68,8 @@ class story {
       return std::string(name_of(worst.broken)) + ": " + worst.finding;
     }
     if (!found.doubt.empty()) return "DOUBT: " + found.doubt;
+    if (found.limits.empty() && found.note_about == note_topic::leftover)
+      return "NOTE: " + found.note;
     return found.limits.empty() ? "PASS" : "LIMIT: " + found.limits.front();
   }
 
