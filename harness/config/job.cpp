@@ -390,7 +390,7 @@ option_table<job> run_control_keys() {
             "whether two clients check before the load that the lock refuses a second holder and "
             "is free after a release; turn it off for a lock with a minimum hold time"),
     declare("warmup", &job::warmup, "1s", {0s, 24h},
-            "how long the load runs before the measurement starts"),
+            "how long the load runs at least before the measurement starts"),
     declare("cooldown", &job::cooldown, "false",
             "whether the load continues after the measurement until the measured attempts have "
             "finished, so that a short run does not understate long waits; has no effect with "

@@ -333,7 +333,7 @@ constexpr std::array registry{
            .path = "/safety/guard/misjudged_without_order",
            .younger = true},
     figure{.name = "recovery",
-           .words = "time to the next grant",
+           .words = "time until the blocked keys are granted again",
            .in = unit::time,
            .is = better::less,
            .younger = true,

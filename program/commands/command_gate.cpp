@@ -30,7 +30,7 @@ void declare_sides(CLI::App& app, gate_options& g) {
 
 void declare_depth(CLI::App& app, gate_options& g) {
   auto* const quick = app.add_flag("--quick", g.quick,
-                                   "skip p99 and pooled_p99, so that slow jobs need "
+                                   "skip the p99 metrics, so that slow jobs need "
                                    "shorter blocks, and take fewer pairs");
   app.add_flag("--full", g.full,
                "measure each block until it has enough attempts for p99 (the default)")

@@ -24,7 +24,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "Nothing failed, but the result has a caveat, such as a busy machine or a few errors. Read "
      "the reason before you rely on it. Exit status 0."},
     {about_overall, "FAILED,unmet limit,未通过",
-     "A --require or --fail limit was missed, or an audit found a bug. Exit status 1."},
+     "A --require or --fail limit was missed, or an audit has a finding. Exit status 1."},
     {about_overall, "ERROR,出错",
      "lockmark could not finish, for example because a server was unreachable, or capacity found "
      "no rate that meets the objective. Exit status 2."},
@@ -97,8 +97,8 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "The second table is worse by more than its runs vary. Confirm it with lockmark gate."},
     {about_audit, "PASS", "The case took place as planned, and the client broke no rule."},
     {about_audit, "FAIL,accepted",
-     "The client has a bug, and the case's trace shows it. Exit status 1, unless the --accept file "
-     "lists it."},
+     "The client broke a rule that a client with the same features can keep. Exit status 1, unless "
+     "the --accept file lists it."},
     {about_audit, "LIMIT",
      "A weakness of every lock of this kind, such as a paused holder that outlives its lease. It "
      "is no bug in the client."},

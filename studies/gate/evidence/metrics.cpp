@@ -234,7 +234,9 @@ const report::figure& figure_of(std::string_view metric) {
 }
 
 std::string known_metric_names() {
-  return joined(known_metrics(true), [](const metric& m) { return option_name_of(m.name); });
+  const auto name = [](const metric& m) { return option_name_of(m.name); };
+  return fmt::format("{}, {}, {}", joined(known_metrics(true), name),
+                     joined(metrics_of_writes(), name), takeover_name);
 }
 
 bool nobody_waits(const config::job& job) {
