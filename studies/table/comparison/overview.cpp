@@ -21,9 +21,9 @@ constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
     overview_column{"many keys", peak_scenario, "", 3, "clients"},
     overview_column{"1 client", latency_scenario, "p50", 4},
-    overview_column{"one hot key", hot_key_scenario, "success_rate", 2},
+    overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
-    overview_column{"one hot key", hot_key_scenario, "fairness", 1}};
+    overview_column{"one hot key", hot_key_scenario, "fairness", 2}};
 
 // Null if the table was interrupted before that scenario.
 const row* in_scenario(const row_refs& rows, std::string_view scenario) {

@@ -54,8 +54,8 @@ std::string one_screen(const comparison& c, language in = language::english) {
 TEST(brief_table, shows_ten_locks_and_ends_with_the_answer) {
   EXPECT_THAT(
       one_screen(ten_locks()),
-      AllOf(ContainsRegex("\nlock +peak TPS +p50 +success +p99 +safety\nredis/setnx +200,000 "),
-            HasSubstr("99.98 %"),
+      AllOf(ContainsRegex("\nlock +peak TPS +p50 +p99 +fairness +safety\nredis/setnx +200,000 "),
+            HasSubstr("Lowest success rate: 99.98 %"),
             HasSubstr("on many keys: redis/setnx (no guarantee), then redis/set_nx_px.\n"),
             EndsWith("Lowest p99 on a hot key: etcd/mutex.\nPASS: all 10 locks held.\n")));
 }
