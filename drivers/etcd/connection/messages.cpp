@@ -120,6 +120,12 @@ std::string last_changed_request(std::string_view prefix, revision latest) {
   return range_of_one(prefix, wire::RangeRequest::MOD, latest);
 }
 
+std::string first_created_request(std::string_view prefix) {
+  wire::RangeRequest range;
+  look_for(range, prefix, wire::RangeRequest::CREATE, wire::RangeRequest::ASCEND);
+  return range.SerializeAsString();
+}
+
 std::string get_request(std::string_view key) {
   wire::RangeRequest range;
   range.set_key(text(key));

@@ -37,6 +37,8 @@ std::optional<created> read_created(std::string_view reply);
 // KV/Range: the youngest key below `prefix` that was created, or changed, no later than `latest`.
 std::string last_created_request(std::string_view prefix, revision latest);
 std::string last_changed_request(std::string_view prefix, revision latest);
+// KV/Range: the oldest key below `prefix`.
+std::string first_created_request(std::string_view prefix);
 // KV/Range: the key itself.
 std::string get_request(std::string_view key);
 // KV/Range: the number of keys below `prefix`.

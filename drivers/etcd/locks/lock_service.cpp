@@ -53,6 +53,30 @@ class service_session final : public lock_session {
     }
   }
 
+  // Lock has no timeout of its own, and is silent while it waits. A call whose deadline leaves no
+  // time for a write is canceled only if another client is ahead, so that a try gets a free lock.
+  task<bool> wait_unless_queued(channel::exchange& lock, request r, hold mine, call_limits until) {
+    const time_point end = until.reply_by(loop_.now());
+    while (true) {
+      const bool ended =
+          co_await lock.ended_by(std::min(end, loop_.now() + mine.under->grant_latency));
+      if (ended || loop_.now() >= end) co_return ended;
+      const answer said =
+          co_await etcd().call(range_path, first_created_request(key_of(r) + '/'), until);
+      if (!said.ok()) co_return false;
+      const found first = etcd().believed(read_found(said.body), range_path);
+      if (!first.key.empty() && first.key != mine.key) co_return false;
+    }
+  }
+
+  task<bool> wait_for_reply(channel::exchange& lock, const request& r, const hold& mine,
+                            call_limits until) {
+    const bool is_try = until.wait_until() < loop_.now() + 2 * mine.under->grant_latency;
+    if (is_try) return wait_unless_queued(lock, r, mine, until);
+    if (jwt_defect_.empty()) return lock.ended_by(until.wait_until());
+    return wait_while_token_lasts(lock, mine.key, until.wait_until());
+  }
+
   task<outcome<grant>> take(request r, call_limits until, hold& mine) override {
     mine.key = fmt::format("{}/{:x}", key_of(r), mine.under->id);
     bool may_be_queued = false;
@@ -62,13 +86,7 @@ class service_session final : public lock_session {
       if (!etcd().connected() || (is_retry && loop_.now() >= until.wait_until())) break;
       channel::exchange lock{etcd()};
       if (!lock.begin(lock_path, lock_request(key_of(r), mine.under->id))) continue;
-      // Lock has no timeout of its own. It is not canceled before it could have taken a free key,
-      // which is one write, like the creation of a lease.
-      const time_point cancel_at =
-          std::max(until.wait_until(), loop_.now() + 2 * mine.under->grant_latency);
-      task<bool> reply = jwt_defect_.empty() ? lock.ended_by(cancel_at)
-                                             : wait_while_token_lasts(lock, mine.key, cancel_at);
-      const bool in_time = co_await std::move(reply);
+      const bool in_time = co_await wait_for_reply(lock, r, mine, until);
       if (!in_time) co_return co_await give_up_lease(r, mine, too_late(), until);
       const answer said = lock.result();
       // The server can fail in the middle of the wait and leave the key in the queue. Another call
