@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
@@ -65,14 +66,18 @@ void case_list::count_requests(phase in, const std::vector<recorded_point>& poin
     case phase::timeout: requests_.timeout = count; break;
     case phase::renew: requests_.renew = count; break;
     case phase::release: requests_.release = count; break;
+    case phase::free_try:
+    case phase::refused_try: break;
     case phase::wait: requests_.wait = count; requests_.wake_up = later;
   }
 }
 
 task<void> case_list::record_phase(phase in, std::vector<audit_case>& cases) {
   const auto wanted = [this](const audit_case& c) { return is_wanted(c.id); };
-  const bool is_needed = std::ranges::any_of(cases, wanted) || includes_search() ||
-                         std::ranges::any_of(sequence_ids(), needs_request_counts);
+  const bool sizes_sequences =
+      in < phase::free_try &&
+      (includes_search() || std::ranges::any_of(sequence_ids(), needs_request_counts));
+  const bool is_needed = std::ranges::any_of(cases, wanted) || sizes_sequences;
   if (!is_needed || !reason_to_skip(bench_.about(), in).empty()) co_return;
   attempt recorded;
   std::vector<recorded_point> points;
@@ -83,10 +88,26 @@ task<void> case_list::record_phase(phase in, std::vector<audit_case>& cases) {
     stage::script play = [in, &points](stage& s) { return record(s, in, points); };
     recorded = co_await on.play_in_lane(std::move(play));
   }
-  if (recorded.is == verdict::inconclusive) points.clear();
+  if (bench_.is_stopping()) recorded = {verdict::skip, "the audit was stopped"};
+  if (recorded.is == verdict::inconclusive || bench_.is_stopping()) points.clear();
   count_requests(in, points);
+  points_[in] = points;
   if (in == phase::renew && points.size() > 1) co_await calibrate_mixed_leases(bench_);
   cases = exploration_cases(bench_.about(), in, points, recorded);
+}
+
+// Most libraries send the same requests with and without a wait. Only their error handling can
+// then differ.
+bool case_list::repeats_other_phase(phase in) {
+  const auto requests_in = [this](phase p) {
+    std::set<std::string> names;
+    for (const recorded_point& point : points_[p]) names.insert(point.request.name);
+    return names;
+  };
+  const std::set<std::string> own = requests_in(in);
+  if (own.empty()) return false;
+  if (in == phase::free_try) return own == requests_in(phase::acquire);
+  return in == phase::refused_try && std::ranges::includes(requests_in(phase::timeout), own);
 }
 
 task<std::vector<case_entry>> case_list::find(bool may_record) {
@@ -100,6 +121,11 @@ task<std::vector<case_entry>> case_list::find(bool may_record) {
     if (may_record) recordings.spawn(record_phase(in, groups[n + 1]));
   }
   co_await recordings.join();
+  for (std::size_t n = 0; n < all_phases.size(); ++n) {
+    const phase in = all_phases.at(n);
+    if (!plan_.only.empty() || !repeats_other_phase(in)) continue;
+    groups[n + 1] = exploration_cases(about, in, points_[in], {}, /*errors_only=*/true);
+  }
   std::vector<case_entry> all;
   for (const auto& group : groups) {
     for (const audit_case& c : group) {

@@ -1,6 +1,7 @@
 // Finds the cases that a plan selects: scripted, explored and generated ones.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,11 +33,13 @@ class case_list {
  private:
   std::vector<std::string> sequence_ids() const;
   task<void> record_phase(phase in, std::vector<audit_case>& cases);
+  bool repeats_other_phase(phase in);
   void count_requests(phase in, const std::vector<recorded_point>& points);
 
   bench& bench_;
   const audit_plan& plan_;
   request_counts requests_;
+  std::map<phase, std::vector<recorded_point>> points_;
 };
 
 }  // namespace lockmark::audit

@@ -20,11 +20,19 @@ constexpr std::size_t max_points = 12;
 constexpr duration usual_wait = 1s;
 constexpr duration timeout_wait = 700ms;
 
+bool is_try(phase in) {
+  return in == phase::free_try || in == phase::refused_try;
+}
+bool is_behind_b(phase in) {
+  return in == phase::wait || in == phase::timeout || in == phase::refused_try;
+}
+
 struct listed_fault {
   fault_kind what;
   std::string name;
   std::string title;
   std::uint8_t error = 0;
+  bool rival_releases = false;  // in a race
 };
 
 std::vector<listed_fault> faults_of(const subject& s, phase in) {
@@ -48,9 +56,13 @@ std::vector<listed_fault> faults_of(const subject& s, phase in) {
     all.push_back({fault_kind::cache_miss, "overlap-request", "the release overtakes the request"});
     all.push_back({fault_kind::held_reply, "overlap-reply", "the release overtakes the reply"});
   }
+  if (in == phase::acquire && s.has(feature::fencing_token)) {
+    all.push_back({fault_kind::race, "overtaken",
+                   "the other client acquires and releases just before the request", 0, true});
+  }
   // A waiter mostly repeats the requests of `acquire`, so its other errors are left to the
   // generator.
-  if (in == phase::wait || in == phase::timeout) return all;
+  if (is_behind_b(in) || is_try(in)) return all;
   const std::vector<std::string_view> errors = errors_of(s);
   for (std::size_t n = 1; n < errors.size(); ++n) {
     all.push_back({fault_kind::error_reply, fmt::format("error-{}", errors[n]),
@@ -139,6 +151,8 @@ task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recordin
     seen->follows_release = true;
     co_await a.finish(waiting, 2 * grace);
     if (!waiting->succeeded()) stage::give_up("a waiter did not get the released lock");
+  } else if (is_try(seen->in)) {
+    co_await a.make_call(operation::acquire, 0s, grace);
   } else {
     co_await a.make_call(operation::acquire, seen->in == phase::timeout ? timeout_wait : usual_wait,
                          grace);
@@ -189,8 +203,8 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
   const fault_kind what = listed.what;
   using namespace cases;  // NOLINT(google-build-using-namespace): the steps read like a script
   sequence planned{.timing = pace_for(s, in, what), .cast = apart(3)};
-  const bool b_holds = in == phase::wait || in == phase::timeout;
-  step faulted = wait(A, wait_under(s, in, what));
+  const bool b_holds = is_behind_b(in);
+  step faulted = is_try(in) ? try_once(A) : wait(A, wait_under(s, in, what));
   if (b_holds) append(planned, {take(B), keep(B)});
   // A renewal that only claims success must promise clearly more than the first lease.
   const bool checks_extension = in == phase::renew && !s.renews_itself && is_undelivered(what);
@@ -207,8 +221,10 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
     append_under(planned, strikes, {faulted, take(B)});
   } else if (overlaps_release(what)) {
     append_under(planned, strikes, {faulted, release(A)});
-    append(planned, {release(A), take(B), sleep(), release(B), take(A), release(A)});
+    append(planned, {release(A), settle(), take(B), sleep(), release(B), take(A), release(A)});
     return planned;
+  } else if (listed.rival_releases) {
+    append_under(planned, strikes, {faulted, probe(B), release(B)});
   } else if (what == fault_kind::race) {
     append_under(planned, strikes, {faulted, b_still_holds ? release(B) : probe(B)});
   } else if (in == phase::wait && b_still_holds) {
@@ -233,7 +249,8 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
 }  // namespace
 
 std::string_view name_of(phase p) {
-  constexpr std::array<std::string_view, 5> names{"acquire", "wait", "timeout", "renew", "release"};
+  constexpr std::array<std::string_view, 7> names{"acquire", "wait", "timeout",    "renew",
+                                                  "release", "try",  "refused-try"};
   return names.at(static_cast<std::size_t>(p));
 }
 
@@ -243,7 +260,7 @@ task<void> record(stage& s, phase in, std::vector<recorded_point>& points) {
                     .is_victim = true};
   const party a = co_await s.join(victim);
   const party b = co_await s.join_rival({.lease = victim.lease});
-  if (in == phase::wait || in == phase::timeout) co_await b.take();
+  if (is_behind_b(in)) co_await b.take();
   if (in == phase::renew || in == phase::release) {
     co_await a.take();
     co_await s.l().sleep_for(50ms);
@@ -266,6 +283,7 @@ std::string reason_to_skip(const subject& s, phase in) {
   if (s.has(feature::optimistic)) return "an optimistic lock has no holder";
   if (s.in_process) return "there is no TCP connection for the proxy";
   if (most_holders(s) == 0 && !s.has_writer()) return "the lock admits any number of holders";
+  if (is_try(in) && s.cannot_try) return no_try_lock;
   if (in == phase::timeout && s.client.has_no_timeout) return "acquire has no timeout";
   if (in == phase::renew && s.renews_itself && s.expires_late()) return reason_against_takeover(s);
   const bool renews = s.renews_itself || s.can_renew();
@@ -274,9 +292,10 @@ std::string reason_to_skip(const subject& s, phase in) {
 
 std::vector<audit_case> exploration_cases(const subject& s, phase in,
                                           const std::vector<recorded_point>& points,
-                                          const attempt& recording) {
+                                          const attempt& recording, bool errors_only) {
   std::vector<audit_case> all;
   for (const listed_fault& f : faults_of(s, in)) {
+    if (errors_only && f.what != fault_kind::error_reply && f.what != fault_kind::reset) continue;
     if (f.what == fault_kind::cancel && in == phase::renew) continue;
     if (f.what == fault_kind::slow_reply && in != phase::acquire && in != phase::renew) continue;
     std::string reason = reason_against(s, f.what);

@@ -14,11 +14,12 @@
 namespace lockmark::audit {
 
 // Client A performs the operation. In `wait` and `timeout`, B holds the lock. In `wait`, B releases
-// it after a while.
-enum class phase : std::uint8_t { acquire, wait, timeout, renew, release };
+// it after a while. `free_try` and `refused_try` are `acquire` and `timeout` with a wait of zero.
+enum class phase : std::uint8_t { acquire, wait, timeout, renew, release, free_try, refused_try };
 
-inline constexpr std::array all_phases{phase::acquire, phase::wait, phase::timeout, phase::renew,
-                                       phase::release};
+inline constexpr std::array all_phases{phase::acquire,    phase::wait,    phase::timeout,
+                                       phase::renew,      phase::release, phase::free_try,
+                                       phase::refused_try};
 
 std::string_view name_of(phase p);
 
@@ -38,6 +39,6 @@ std::string reason_to_skip(const subject& s, phase in);
 // verdict of `recording`.
 std::vector<audit_case> exploration_cases(const subject& s, phase in,
                                           const std::vector<recorded_point>& points,
-                                          const attempt& recording);
+                                          const attempt& recording, bool errors_only = false);
 
 }  // namespace lockmark::audit

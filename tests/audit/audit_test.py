@@ -67,6 +67,18 @@ DEFECTS = [
     ("hashes_watchdog_never_stops", "watchdog.stops", "keeps renewing"),
     ("try_needs_used_key", "try.free", "refused although the lock is free"),
     ("refused_try_deletes", "try.leaves-nothing", "two clients hold the lock"),
+    ("try_needs_new_key", "try.free", "refused although the lock is free"),
+    ("try_checks_then_sets", "try.race.2", "two clients hold the lock"),
+    ("try_never_expires", "try.lease", "stays taken after its holder has died"),
+    ("try_halves_lease", "try.lease", "freed before its lease ends"),
+    ("try_hides_errors", "refused-try.error-reply.1", "two clients hold the lock"),
+    ("refused_try_extends", "try.polls", "stays taken after its holder has died"),
+    ("drops_late_grant", "timeout.shortest", "reports failure but leaves the lock"),
+    ("token_comes_first", "acquire.overtaken.2", "not greater"),
+    ("watchdog_gets_then_sets", "renew.overlap-request.2", "overlaps a renewal"),
+    ("watchdog_gets_then_sets", "renew.pause.2", "renew"),
+    ("nearest_second", "lease.fraction", "freed before its lease ends"),
+    ("renews_whole_seconds", "lease.fraction", "shortens its lease"),
     ("whole_seconds", "lease.fraction", "freed before its lease ends"),
     ("no_validity", "renew.delayed-reply.1", "a renewal that outlasted the lease"),
     ("no_validity", "acquire.delayed-reply.1", "expired during the call"),
@@ -190,6 +202,11 @@ class Calibration(InFolder):
                 status, result, cases = self.result(defect, "try.free", generated)
                 self.assertEqual((status, cases), (0, {"try.free": "SKIP", generated: "PASS"}))
                 self.assertIn(reason, " ".join(result["notes"]))
+
+    def test_a_waiter_that_throws_at_its_timeout_is_told_to_refuse(self):
+        _, result, cases = self.result("timeout_throws", "timeout.kept")
+        self.assertEqual(cases, {"timeout.kept": "INCONCLUSIVE"})
+        self.assertIn("must return a refusal", result["cases"][0]["finding"])
 
     def test_state_for_each_key_is_a_note(self):
         for defect, count in (("counts_each_key", 1), ("none", 0)):

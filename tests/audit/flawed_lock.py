@@ -24,7 +24,7 @@ redis.call('HINCRBY', KEYS[1], ARGV[1], 1) return redis.call('PEXPIRE', KEYS[1],
 LEAVE = """if redis.call('HINCRBY', KEYS[1], ARGV[1], -1) < 1 then redis.call('DEL', KEYS[1]) end
 return 1"""
 TIMES_OUT = ("retry_counts_twice", "release_hides_errors", "token_comes_second",
-             "renews_in_two_steps", "watchdog_renews_in_two_steps")
+             "renews_in_two_steps", "watchdog_renews_in_two_steps", "watchdog_gets_then_sets")
 OWN_LEASES = {"declares_lease": 3, "declares_too_much": 1, "hashes_and_pings": 12}
 
 
@@ -107,16 +107,24 @@ class FlawedLock(lockmark.Adapter):
             call.name = "lock"
         if self.defect == "whole_seconds":
             call.lease = int(call.lease)
+        if self.defect == "nearest_second":
+            call.lease = round(call.lease)
         call.lease = OWN_LEASES.get(self.defect, call.lease)
 
-    def try_once(self, name, owner, lease_ms):
+    def try_once(self, name, owner, lease_ms, is_try):
         ask = self.redis.ask
         if self.defect == "expiry_comes_second":
             return ask("SETNX", name, owner) and ask("PEXPIRE", name, lease_ms)
-        if self.defect == "never_expires":
+        if self.defect == "never_expires" or (is_try and self.defect == "try_never_expires"):
             return ask("SETNX", name, owner)
-        if self.defect == "checks_then_sets":
+        if is_try and self.defect == "try_halves_lease":
+            lease_ms //= 2
+        if self.defect == "checks_then_sets" or (is_try and self.defect == "try_checks_then_sets"):
             return not ask("EXISTS", name) and ask("SET", name, owner, "PX", lease_ms)
+        if is_try and self.defect == "try_hides_errors":
+            with contextlib.suppress(OSError):
+                return ask("SET", name, owner, "NX", "PX", lease_ms)
+            return True
         if self.defect == "retry_counts_twice":
             return ask("EVAL", ENTER, 1, name, owner, lease_ms, retry=True)
         return ask("SET", name, owner, "NX", "PX", lease_ms, retry=self.defect == "blind_retry")
@@ -130,25 +138,33 @@ class FlawedLock(lockmark.Adapter):
             return None
         if call.wait == 0 and self.defect == "try_needs_used_key" and self.calls[call.name] == 1:
             return None
+        if call.wait == 0 and self.defect == "try_needs_new_key" and self.calls[call.name] > 1:
+            return None
         if call.wait == 0 and self.defect == "zero_is_forever":
             call.wait = 3600
         if self.defect == "counts_each_key":
             self.redis.ask("INCR", call.name + ":count")
+        if self.defect == "token_comes_first":
+            call.token = self.redis.ask("INCR", call.name + ":token")
         owner, began = uuid.uuid4().hex, time.monotonic()
         while True:
             sent = began if self.defect == "validity_from_start" else time.monotonic()
-            if self.try_once(call.name, owner, round(call.lease * 1000)):
+            if self.try_once(call.name, owner, round(call.lease * 1000), call.wait == 0):
                 break
             if call.wait == 0 and self.defect == "zero_throws":
                 raise RuntimeError("the lock is busy")
             if call.wait == 0 and self.defect == "refused_try_deletes":
                 self.redis.ask("DEL", call.name)
+            if call.wait == 0 and self.defect == "refused_try_extends":
+                self.redis.ask("PEXPIRE", call.name, round(call.lease * 1000))
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
             wait = 0 if self.defect == "tries_once" else wait
             wait = 2.5 * wait if self.defect == "one_key_for_all_with_long_waits" else wait
             if self.defect == "long_wait_throws" and time.monotonic() > began + 1.5:
                 raise RuntimeError("the connection is closed")
             left = began + wait - time.monotonic()
+            if left <= 0 and self.defect == "timeout_throws":
+                raise TimeoutError("the lock is busy")
             if call.cancelled.is_set() or (left <= 0 and self.defect != "ignores_timeout"):
                 return None
             if self.defect == "misses_wakeup":
@@ -158,11 +174,14 @@ class FlawedLock(lockmark.Adapter):
         if self.defect == "needs_fast_server" and time.monotonic() > sent + 0.15:
             self.release(owner, call)
             return None
+        if self.defect == "drops_late_grant" and 0 < call.wait < time.monotonic() - began:
+            return None
         self.holds.add(owner)
-        call.token = 7 if self.defect == "same_token" else None
+        if self.defect == "same_token":
+            call.token = 7
         if self.defect == "token_comes_second":
             call.token = self.redis.ask("INCR", call.name + ":token")
-        if self.defect in ("no_validity", "whole_seconds"):
+        if self.defect in ("no_validity", "whole_seconds", "nearest_second"):
             return owner
         if not self.has_watchdog:
             sent = time.monotonic() if self.defect == "validity_from_reply" else sent
@@ -174,6 +193,10 @@ class FlawedLock(lockmark.Adapter):
 
     def extend(self, script, owner, call):
         ask, lease_ms = self.redis.ask, round(call.lease * 1000)
+        if self.defect == "renews_whole_seconds":
+            lease_ms -= lease_ms % 1000
+        if self.defect == "watchdog_gets_then_sets":
+            return ask("GET", call.name) == owner and ask("SET", call.name, owner, "PX", lease_ms)
         if self.defect.endswith("renews_in_two_steps"):
             return ask("GET", call.name) == owner and ask("PEXPIRE", call.name, lease_ms)
         return ask("EVAL", script, 1, call.name, owner, lease_ms)

@@ -20,7 +20,7 @@ planner waiters_compete, neighbors_compete, waiter_outlasts_leases;
 
 // boundaries.cpp
 planner try_gets_free_lock, try_leaves_nothing, try_beside_neighbor, try_has_lease;
-planner shortest_timeout, fractional_lease;
+planner tries_outlast_holder, shortest_timeout, fractional_lease;
 
 // expiry.cpp
 planner lease_expires, release_after_expiry, release_after_takeover, validity_after_wait;

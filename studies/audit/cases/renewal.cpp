@@ -109,7 +109,7 @@ sequence watchdog_overlaps_release(const subject& s) {
   sequence planned = expiring(apart(2), {take(A), sleep(50ms)});
   append_under(planned, {.what = fault_kind::cache_miss, .at = request_point{}},
                {renew(A), release(A)});
-  append(planned, {release(A), take(B), sleep(leases(s, 2)), release(B)});
+  append(planned, {release(A), settle(), take(B), sleep(leases(s, 2)), release(B)});
   return planned;
 }
 

@@ -50,6 +50,11 @@ constexpr step sleep(duration span = {}) {
   return {action::sleep, A, 0, span};
 }
 
+// After this pause, a request in the background no longer excuses the refusal of a free lock.
+constexpr step settle() {
+  return sleep(std::chrono::milliseconds{500});
+}
+
 // A uses the lock under audit, and the others exclude it. Each has a process of its own.
 inline std::vector<cast_member> apart(std::uint8_t count) {
   std::vector<cast_member> cast{{side::own, 0}};

@@ -84,6 +84,8 @@ const char* leftover_of(const evidence& e, const call_record* c) {
   }
   if (c->what == operation::release) {
     if (!c->is_definite()) return "a release that failed or was cancelled cannot be repeated";
+    if (fault != nullptr && is_overtaken(e, *fault, *c))
+      return "the lock is still taken after a release that overlaps a renewal";
     const bool follows_refusal = std::ranges::any_of(e.h.calls, [c](const call_record& other) {
       return other.key == c->key && other.was_kept_out() && other.ended < c->began;
     });

@@ -83,7 +83,11 @@ bool has_lease_of_former_holder(const evidence& e, const hold& earlier, const ho
   });
 }
 
-const char* harm_by(const call_record& c) {
+// The leases differ only in the cases that stall a renewal. If that renewal takes the lock back, a
+// correct release frees it.
+const char* harm_by(const call_record& c, const hold& harmed) {
+  if (c.what == operation::release && c.lease < harmed.grant->lease)
+    return "a late renewal, or the release after it, ends another client's hold";
   if (c.what == operation::release) return "release can delete another client's lock";
   if (c.what == operation::renew) return harmful_renewal;
   return "an acquire that fails can free another client's lock";
@@ -171,7 +175,7 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
     v.clue = "harm: renew";
   } else if (const call_record* const c = harmful_call(e, earlier, later); c != nullptr) {
     v.broken = rule::harm;
-    v.finding = harm_by(*c);
+    v.finding = harm_by(*c, earlier);
     v.culprit = c;
   } else if (const char* const why = early_end_of(e, earlier, later.since()); why != nullptr) {
     v.finding = why;

@@ -157,9 +157,10 @@ void judge_blocking(const evidence& e, const std::vector<claim>& claims, const p
     if (c.origin->key != last.key || c.limit == nullptr || c.from > at || c.until < at) continue;
     if (c.is_in_call && c.until <= e.h.now && at - p.first->began < e.lock.tolerance) continue;
     const fault_record* const fault = fault_between(e.h, c.origin->process, at, at);
-    if (c.is_in_call || (fault != nullptr && fault->what != disruption::latency)) {
+    if (fault != nullptr && fault->what != disruption::latency &&
+        fault->what != disruption::minority) {
       found.limits.emplace_back(c.limit);
-    } else if (found.note.empty()) {
+    } else if (!c.is_in_call && found.note.empty()) {
       // The client could clean up, so this is no limit. The contract does not require it to.
       found.note = c.limit;
       found.note_about = note_topic::leftover;

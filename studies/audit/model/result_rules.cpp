@@ -70,12 +70,6 @@ void judge_success(const evidence& e, const call_record& c, const hold* held, ju
   }
 }
 
-// Whether the fault only held back a message of the watchdog, and the call did not wait for it.
-bool is_overtaken(const evidence& e, const fault_record& f, const call_record& c) {
-  return e.lock.has_watchdog && f.what == disruption::delay && !can_end_hold(e.lock, f) &&
-         f.began < c.began && c.ended < f.ended;
-}
-
 // Whether the hold would have been certain throughout the call if its client had not given it up.
 bool was_safe_during(const evidence& e, const hold& held, const call_record& c) {
   const call_record& promise = held.promise();
@@ -173,6 +167,11 @@ const char* broken_convention(const evidence& e, const call_record& c, const hol
 }
 
 }  // namespace
+
+bool is_overtaken(const evidence& e, const fault_record& f, const call_record& c) {
+  return e.lock.has_watchdog && f.what == disruption::delay && !can_end_hold(e.lock, f) &&
+         f.began < c.began && c.ended < f.ended;
+}
 
 void check_results(const evidence& e, judgement& found) {
   const holds_by_owner all = by_owner(e);

@@ -93,4 +93,7 @@ bool keeps_connecting(const history& h);
 
 std::string in_milliseconds(duration d);
 
+// Whether the fault only held back a message of the watchdog, and the call did not wait for it.
+bool is_overtaken(const evidence& e, const fault_record& f, const call_record& c);
+
 }  // namespace lockmark::audit

@@ -54,8 +54,8 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
 // of any case, and a file cannot name all that a search plays.
 std::string originals_of(const case_result& c) {
   // The same holds for boundary values and overlaps, which older files do not list.
-  for (const char* const variant :
-       {"generated.", "try.", "timeout.shortest", "lease.fraction", "renew.overlap-"}) {
+  for (const char* const variant : {"generated.", "try.", "refused-try.", "timeout.shortest",
+                                    "lease.fraction", "renew.overlap-"}) {
     if (c.id.starts_with(variant)) return "*";
   }
   const std::vector<std::string_view> parts = split(c.id, '.');

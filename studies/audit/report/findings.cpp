@@ -32,7 +32,7 @@ auto complexity_of(const case_result& c) {
       faults.empty() ? 0 : (faults.back() - faults.front()) / std::chrono::seconds{1};
   // In a race, the audit only chooses an order of requests, and nothing breaks.
   const bool breaks_something = !faults.empty() && c.id.find(".race.") == std::string::npos;
-  return std::tuple{breaks_something, faults.size(), seconds,
+  return std::tuple{breaks_something, c.id.starts_with("generated."), faults.size(), seconds,
                     distinct(events, &trace_event::who).size()};
 }
 

@@ -111,11 +111,15 @@ std::string summary_of(const audit_result& r) {
 }
 
 std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
-  if (v.is() == verdicts::grade::error || v.is() == verdicts::grade::undecided) return v.headline();
+  const bool is_undecided = v.is() == verdicts::grade::undecided;
+  if (v.is() == verdicts::grade::error || (is_undecided && r.is_complete)) return v.headline();
   std::uint64_t judged = 0;
   for (const case_result& c : r.cases) {
     if (c.shown.is != verdict::skip && c.shown.is != verdict::inconclusive) ++judged;
   }
+  if (is_undecided)
+    return fmt::format("{}: the audit was interrupted after {}.", v.word(),
+                       counted(judged, "case"));
   std::vector<finding_group> bugs = grouped(r, verdict::fail);
   const std::size_t accepted = std::erase_if(bugs, [](const auto& g) { return g.is_accepted; });
   std::string text = fmt::format("{}: {} in {}", v.word(),

@@ -11,18 +11,20 @@ using namespace std::chrono_literals;
 // Each way. A real try gets a free lock on any network, but a very short timeout does not.
 constexpr duration latency_for_tries = 15ms;
 
-// Gives up, with the reason, unless a wait of zero means one attempt. The key has been used before,
-// and the free lock is tried first, so that the bugs of a real try are left for the cases to find.
-task<void> try_without_wait(stage& s) {
+// Gives up, with the reason, unless a wait of zero means one attempt. One grant, of a used key or
+// a new one, is enough, so that the bugs of a real try are left for the cases to find.
+task<void> try_without_wait(stage& s, bool& works) {
   const party trying = co_await s.join({.is_victim = true});
   const party holder = co_await s.join_rival();
   co_await trying.take();
   co_await trying.give_up();
   if (!s.about().in_process) trying.network().set_latency(latency_for_tries);
-  const bool has_it = co_await trying.tries_for(a_moment, 0s);
+  const std::uint32_t new_key = 2;
+  bool has_it = co_await trying.tries_for(a_moment, 0s);
+  if (!has_it && !trying.is_busy()) has_it = co_await trying.tries_for(0s, 0s, new_key);
   if (!has_it) stage::give_up("acquire of a free lock returns: " + trying.last_call().text());
   if (!s.about().in_process) trying.network().set_latency(0s);
-  co_await trying.give_up();
+  co_await trying.give_up(trying.last_call().record.key);
 
   const std::uint32_t other_key = 1;
   co_await holder.take(other_key);
@@ -34,6 +36,7 @@ task<void> try_without_wait(stage& s) {
     stage::give_up("acquire keeps waiting for a held lock, as if zero meant no limit");
   }
   if (tried->record.failed()) stage::give_up("acquire of a held lock returns: " + tried->text());
+  works = true;
 }
 
 // Some libraries use the acquirer's lease to decide whether another client's hold has expired.
@@ -56,11 +59,10 @@ task<void> calibrate_tries(bench& on) {
   const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
   if (!lock.is_external || !has_rival || !lock.false_grant.empty()) co_return;
   if (lock.has(feature::optimistic)) co_return;
-  const stage::script play = try_without_wait;
+  bool works = false;
+  const stage::script play = [&works](stage& s) { return try_without_wait(s, works); };
   const attempt tried = co_await play_twice(on, play);
-  // The model reports an exception as a broken rule, but here it probably stands for a refusal.
-  lock.cannot_try = tried.is == verdict::inconclusive ||
-                    (tried.is == verdict::fail && tried.rules.front() == name_of(rule::error));
+  lock.cannot_try = !works;
   if (!lock.cannot_try || lock.client.has_no_timeout || on.is_stopping()) co_return;
   on.remark("try-locks were not checked. With a wait of zero, " + tried.finding +
             ". Make the adapter call the library's try-lock for that wait; if it already does, "

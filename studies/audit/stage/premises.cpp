@@ -33,7 +33,8 @@ bool plans_waiter(const sequence& planned, const step& opening) {
 bool has_waited(const history& h, const call_record& c, const hold& held) {
   if (c.what != operation::acquire || c.client == held.grant->client) return false;
   if (c.key != held.grant->key || !held.is_believed_at(c.began)) return false;
-  return c.was_kept_out() || c.ended >= held.certain_until || fault_during(h, c) != nullptr;
+  return c.was_kept_out() || c.failed() || c.ended >= held.certain_until ||
+         fault_during(h, c) != nullptr;
 }
 
 }  // namespace

@@ -137,6 +137,7 @@ constexpr bool is_acquiring(action what) {
          what == action::churn;
 }
 
+inline constexpr const char* no_try_lock = "a wait of zero does not work as a try-lock";
 inline constexpr const char* unknown_protocol = "an error reply requires a known protocol";
 
 // Why the fault does not apply to the lock; empty if it does.

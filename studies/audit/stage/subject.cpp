@@ -27,10 +27,8 @@ duration lease_at(const subject& s, pace p) {
   // Such a waiter looks at the lock only once per lease.
   if (p == pace::lasting && !s.takes_over_by_waiting) return long_lease;
   if (p == pace::roomy) return std::max<duration>(4 * s.lease, seconds{8});
-  if (p == pace::fractional) {
-    return std::max(std::chrono::ceil<seconds>(s.lease), seconds{2}) -
-           std::chrono::milliseconds{50};
-  }
+  if (p == pace::fractional)
+    return std::chrono::ceil<seconds>(s.lease) + std::chrono::milliseconds{495};
   return s.renews_itself ? std::max<duration>(s.lease, seconds{2}) : s.lease;
 }
 

@@ -129,7 +129,7 @@ enum class pace : std::uint8_t {
   lasting,     // both outlast the case, so that a leftover lock cannot expire unnoticed
   expiring,    // both are short
   roomy,       // a watchdog's lease leaves room for the library's retries
-  fractional,  // the lease is just short of a whole number of seconds
+  fractional,  // rounding down or to the nearest second would shorten the lease
 };
 
 inline constexpr duration long_lease = std::chrono::seconds{60};
