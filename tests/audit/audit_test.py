@@ -208,6 +208,11 @@ class Calibration(InFolder):
         self.assertEqual(cases, {"timeout.kept": "INCONCLUSIVE"})
         self.assertIn("must return a refusal", result["cases"][0]["finding"])
 
+    def test_a_stall_and_a_crash_at_the_same_request_are_one_finding(self):
+        _, result, cases = self.result("expiry_comes_second", "acquire.kill.1", "acquire.pause.2",
+                                       "acquire.delayed-reply.1")
+        self.assertEqual((set(cases.values()), len(result["findings"])), ({"FAIL"}, 1))
+
     def test_state_for_each_key_is_a_note(self):
         for defect, count in (("counts_each_key", 1), ("none", 0)):
             _, result, cases = self.result(defect, "leak.keys")

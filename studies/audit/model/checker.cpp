@@ -16,6 +16,17 @@ void apply_safety_rules(const evidence& e, judgement& found) {
   check_notices(e, found);
 }
 
+// Names the last request of the call that reached the server by then.
+std::string leftover_cause(const history& h, const call_record& c, time_point by) {
+  const std::string cause = fmt::format("{}: {}", name_of(rule::leftover), name_of(c.what));
+  std::string last;
+  for (const request_record& r : h.requests) {
+    const bool is_part = r.process == c.process && r.at > c.began && r.at < by;
+    if (is_part && (r.key == c.key || (!r.key && last.empty()))) last = r.name;
+  }
+  return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
+}
+
 judgement by_severity(judgement found) {
   std::ranges::stable_sort(found.violations, {},
                            [](const violation& v) { return std::pair{v.broken, v.is_transient}; });
@@ -80,18 +91,17 @@ std::string cause_of(const history& h, const violation& v) {
   if (v.broken == rule::error) return cause + " throws " + kind_of_error(c.error);
   if (v.broken != rule::leftover || (fault_during(h, c) == nullptr && !c.was_kept_out()))
     return cause;
-  std::string last;
-  for (const request_record& r : h.requests) {
-    const bool is_part = r.process == c.process && r.at > c.began && r.at < c.ended;
-    if (is_part && (r.key == c.key || (!r.key && last.empty()))) last = r.name;
-  }
-  return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
+  return leftover_cause(h, c, c.ended);
 }
 
 std::vector<std::string> clues_to(const history& h, const judgement& found) {
   const violation& worst = found.violations.front();
   std::vector<std::string> clues{cause_of(h, worst)};
   if (!worst.clue.empty()) clues.push_back(worst.clue);
+  // A stall and a crash after the same request leave the same state on the server.
+  if (worst.broken == rule::stall && worst.witness != nullptr) {
+    clues.push_back(leftover_cause(h, *worst.witness, worst.at));
+  }
   if (worst.culprit == nullptr) return clues;
   if (worst.culprit->got == reply::cancelled) return {clues.front(), worst.finding};
   for (const violation& v : found.violations) {
