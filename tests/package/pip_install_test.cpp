@@ -42,6 +42,12 @@ TEST_F(pip_install, builds_a_working_program) {
   const ended e = install({"CMAKE_CXX_COMPILER_LAUNCHER=" + launcher.string()});
   ASSERT_EQ(e.status, 0) << e.out << e.err;
   expect_clock_fault_works(prefix_, dir_.path());
+  const ended table =
+      program({prefix_ / "bin/lockmark", "table", "--locks=redis/lua,redis/setnx", "--repeats=1"},
+              dir_.path())
+          .wait(run_limit);
+  EXPECT_TRUE(passed_or_noisy(table));
+  EXPECT_THAT(table.out, HasSubstr("setnx"));
   EXPECT_TRUE(fs::exists(prefix_ / "share/doc/lockmark/docs/install.md"));
   EXPECT_THAT(pip({"show", "lockmark"}).out,
               HasSubstr("Version: " + run(dir_.path(), {"--version"}).out));
