@@ -122,6 +122,17 @@ bool was_polling(const evidence& e, const call_record& c, time_point at) {
          }) > 4;
 }
 
+// Whether a lease from before `since` has run out between then and the grant. The grant then says
+// nothing about the lock at that time.
+bool may_have_expired(const evidence& e, const call_record& grant, time_point since) {
+  return e.lock.has_lease() && std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+           const bool may_set_lease = c.key == grant.key && c.what != operation::release &&
+                                      (!c.was_kept_out() || fault_during(e.h, c) != nullptr);
+           return may_set_lease && c.ended < since && c.ended + c.lease > since &&
+                  c.began + c.lease < grant.ended;
+         });
+}
+
 // Whether the client has sent no request since its connection broke during the call.
 bool hangs_since_reset(const evidence& e, const call_record& c, time_point until) {
   const fault_record* const fault = fault_during(e.h, c);
@@ -176,7 +187,8 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
                                             [&](const call_record& c) {
                                               return is_for_key(c) && c.succeeded() &&
                                                      c.ended >= due &&
-                                                     c.ended - c.began < due - free_since;
+                                                     c.ended - c.began < due - free_since &&
+                                                     !may_have_expired(e, c, due);
                                             }) ||
                         (last.succeeded() && p.first == p.last && !was_polling(e, last, due));
   const auto waiters = std::ranges::count_if(e.h.calls, [&](const call_record& c) {

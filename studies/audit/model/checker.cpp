@@ -16,12 +16,16 @@ void apply_safety_rules(const evidence& e, judgement& found) {
   check_notices(e, found);
 }
 
-// Names the last request of the call that reached the server by then.
+// Names the last request of the call that reached the server by then. On a slow network, a call
+// can give up while its first request is still on the way.
 std::string leftover_cause(const history& h, const call_record& c, time_point by) {
   const std::string cause = fmt::format("{}: {}", name_of(rule::leftover), name_of(c.what));
+  const fault_record* const fault = fault_during(h, c);
+  const bool is_slow = fault != nullptr && fault->what == disruption::latency;
   std::string last;
   for (const request_record& r : h.requests) {
-    const bool is_part = r.process == c.process && r.at > c.began && r.at < by;
+    const bool is_part =
+        r.process == c.process && r.at > c.began && (r.at < by || (is_slow && last.empty()));
     if (is_part && (r.key == c.key || (!r.key && last.empty()))) last = r.name;
   }
   return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
@@ -100,7 +104,9 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
   if (!worst.clue.empty()) clues.push_back(worst.clue);
   // A stall and a crash after the same request leave the same state on the server.
   if (worst.broken == rule::stall && worst.witness != nullptr) {
-    clues.push_back(leftover_cause(h, *worst.witness, worst.at));
+    clues.push_back("stopped, " + leftover_cause(h, *worst.witness, worst.at));
+  } else if (worst.culprit != nullptr && worst.culprit->got == reply::none) {
+    clues.push_back("stopped, " + clues.front());
   }
   if (worst.culprit == nullptr) return clues;
   if (worst.culprit->got == reply::cancelled) return {clues.front(), worst.finding};

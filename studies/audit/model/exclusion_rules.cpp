@@ -212,6 +212,18 @@ bool is_granted_before(const hold& first, const hold& second) {
          first.granted_after < second.since() && first.grant->began < second.since();
 }
 
+// A nested acquire continues the client's hold, and so can an acquire after a failed release.
+bool may_share_token(const evidence& e, const hold& first, const hold& second) {
+  const call_record& grant = *first.grant;
+  if (grant.client != second.grant->client) return false;
+  if (first.given_up_at == second.since()) return true;
+  return grant.token == second.grant->token &&
+         std::ranges::none_of(e.h.calls, [&](const call_record& c) {
+           return c.what == operation::release && c.client == grant.client && c.key == grant.key &&
+                  c.succeeded() && c.began > first.since() && c.began < second.since();
+         });
+}
+
 }  // namespace
 
 bool depends_on_watchdog(const lock_contract& lock, const hold& held, time_point at) {
@@ -268,10 +280,7 @@ void check_tokens(const evidence& e, judgement& found) {
       if (!is_granted_before(*first, *second)) continue;
     }
     if (second->grant->token > first->grant->token) continue;
-    // A nested acquire may return the token of the outer one.
-    if (first->grant->client == second->grant->client && first->given_up_at == second->since()) {
-      continue;
-    }
+    if (may_share_token(e, *first, *second)) continue;
     const bool may_have_forgotten = std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
       return f.what == disruption::server_loss && !e.lock.keeps_data && f.began < next.since() &&
              f.ended > first->grant->began;

@@ -30,8 +30,8 @@ bool has_outlasted_lock(const evidence& e, const call_record& c) {
   const duration lifetime = e.lock.has_lease() ? c.lease : e.lock.session_timeout;
   return lifetime > duration{} && std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
            const time_point expired = std::max(f.began, c.began) + lifetime;
-           if (!f.hits(c.process) || !stalls_client(f) || std::min(f.ended, c.ended) < expired)
-             return false;
+           const bool stalls = stalls_client(f) || f.what == disruption::outage;
+           if (!f.hits(c.process) || !stalls || std::min(f.ended, c.ended) < expired) return false;
            return f.what != disruption::pause ||
                   std::ranges::any_of(e.h.requests, [&](const request_record& r) {
                     return r.process == c.process && r.answered > expired && r.answered < c.ended;

@@ -101,5 +101,14 @@ TEST(limits, exclude_a_release_that_swallows_its_error) {
   }
 }
 
+TEST(model_limit, is_not_a_grant_that_expired_during_an_outage) {
+  story s(with_session);
+  s.acquire(0, 0, 21'000);
+  s.fault(0, disruption::outage, 10, 20'000);
+  s.acquire(1, 17'000, 17'001);
+  EXPECT_EQ(s.verdict(),
+            "validity: acquire reports success although the lock expired during the call");
+}
+
 }  // namespace
 }  // namespace lockmark::audit

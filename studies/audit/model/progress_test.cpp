@@ -34,6 +34,17 @@ TEST(model_leftover, after_an_error_is_a_note_but_after_a_refusal_a_bug) {
   EXPECT_EQ(refused.verdict(), "leftover: acquire reports failure but leaves the lock taken");
 }
 
+TEST(model_leftover, is_not_blamed_on_the_waiter_because_of_a_grant_after_the_lease) {
+  const auto verdict = [](int granted_at) {
+    story s = lost_reply_to_acquire(lasting_lease, reply::timed_out);
+    keep_out(s, 20, 4000);
+    s.acquire(3, granted_at, granted_at + 1);
+    return s.verdict();
+  };
+  EXPECT_THAT(verdict(5000), StartsWith("wake-up"));
+  EXPECT_THAT(verdict(70'000), StartsWith("leftover"));
+}
+
 TEST(model_leftover, must_end_with_its_lease_or_be_cleaned_up_in_its_session) {
   for (const lock_contract& lock : {short_lease, with_session}) {
     story s = lost_reply_to_acquire(lock, reply::error);
@@ -54,6 +65,16 @@ TEST(model_leftover, has_one_cause_for_different_faults_at_the_same_request) {
   };
   EXPECT_EQ(cause(reply::error, "Txn"), cause(reply::cancelled, "Txn"));
   EXPECT_NE(cause(reply::error, "Txn"), cause(reply::error, "Delete"));
+}
+
+TEST(model_leftover, is_blamed_on_a_request_that_arrives_after_its_call) {
+  story s(lasting_lease);
+  s.acquire(0, 1, 2, reply::timed_out);
+  s.fault(0, disruption::latency, 0, 10);
+  s.request(0, "SET", 10);
+  keep_out(s, 20, 9000);
+  const judgement found = s.judge();
+  EXPECT_EQ(cause_of(s.events, found.violations.at(0)), "leftover: acquire ends with SET");
 }
 
 TEST(model_leftover, a_failed_release_must_be_repeatable) {

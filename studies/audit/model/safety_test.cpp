@@ -388,5 +388,20 @@ TEST(model, never_fails_a_correct_lock_and_finds_a_broken_one) {
   EXPECT_GT(found, 100);
 }
 
+TEST(model_tokens, may_repeat_for_the_holder_only_if_its_release_has_failed) {
+  const auto verdict = [](reply released, std::uint32_t next) {
+    story s(with_session);
+    s.lock.has_tokens = true;
+    s.acquire(0, 0, 1).token = 7;
+    s.release(0, 10, 20, released);
+    s.fault(0, disruption::error, 12, 13);
+    s.acquire(next, 30, 31).token = 7;
+    return s.verdict();
+  };
+  EXPECT_EQ(verdict(reply::error, 0), "PASS");
+  EXPECT_THAT(verdict(reply::error, 1), testing::StartsWith("tokens"));
+  EXPECT_THAT(verdict(reply::success, 0), testing::StartsWith("tokens"));
+}
+
 }  // namespace
 }  // namespace lockmark::audit
