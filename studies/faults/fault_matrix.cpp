@@ -108,6 +108,9 @@ void add_run(fault_cell& cell, const json& content) {
       took.censored ? std::nullopt
                     : std::optional<std::int64_t>(std::llround(took.value.value_or(0))));
   cell.has_upper_bounds |= took.is_upper_bound;
+  if (took.censored)
+    cell.unrecovered_ns =
+        std::max<std::int64_t>(cell.unrecovered_ns, std::llround(took.value.value_or(0)));
   cell.theory = theory_of(last.at("predicted"));
   if (last.at("agrees") == true) ++cell.agreeing;
   if (!cell.theory.empty() && last.at("agrees").is_null()) ++cell.not_observed;

@@ -36,9 +36,10 @@ struct fault_cell {
   bool fenced = false;               // the lock has fencing tokens for that
   // The slowest of each run; nothing if no grant followed.
   std::vector<std::optional<std::int64_t>> recoveries_ns;
-  bool has_upper_bounds = false;  // among recoveries_ns
-  std::string theory;          // "1.5 s: the rest of the lease of 2 s"; empty: none
-  std::uint64_t agreeing = 0;  // of recoveries_ns, those that agree with it
+  bool has_upper_bounds = false;    // among recoveries_ns
+  std::int64_t unrecovered_ns = 0;  // the longest that a run without a recovery waited for it
+  std::string theory;               // "1.5 s: the rest of the lease of 2 s"; empty: none
+  std::uint64_t agreeing = 0;       // of recoveries_ns, those that agree with it
   // Of recoveries_ns, those that would have come after the end of their run; the rest disagree.
   std::uint64_t not_observed = 0;
   std::uint64_t stale_tokens = 0;    // of the violations, those that only concern token order
@@ -55,7 +56,8 @@ struct fault_cell {
 // In the order of the runs. Throws usage_error if a run.json is incomplete.
 std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs);
 
-// The longest recovery, or "never". Empty without a fault.
+// The longest recovery, a lower bound if the load ended first, or "never" for a stuck lock. Empty
+// without a fault.
 std::string recovery_text(const fault_cell& c);
 
 // "safe in 1 of 1 run; next grant 1.5 s after the fault", "violated in 2 of 3 runs; not granted

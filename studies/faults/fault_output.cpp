@@ -32,10 +32,18 @@ std::string held_text(const fault_cell& c) {
   return not_safe_text(c);
 }
 
+// Results before format 1.21 do not say how long a key was blocked.
+bool never_recovers(const fault_cell& c) {
+  const bool has_gap = std::ranges::any_of(c.recoveries_ns, [](const auto& r) { return !r; });
+  return has_gap && (c.stuck + c.stuck_expected > 0 || c.unrecovered_ns == 0);
+}
+
 std::string next_grant_text(const fault_cell& c) {
   const std::string recovery = recovery_text(c);
   if (recovery.empty()) return "";
-  if (recovery == "never") return "no grant after the fault";
+  if (never_recovers(c)) return "no grant after the fault";
+  if (c.unrecovered_ns > 0)
+    return fmt::format("no grant for {} after the fault", duration_text(c.unrecovered_ns));
   return fmt::format("next grant {}{} after the fault",
                      c.recoveries_ns.size() > 1 && !c.has_upper_bounds ? "at most " : "", recovery);
 }
@@ -263,11 +271,10 @@ test_case case_of_cell(const fault_cell& cell) {
 
 std::string recovery_text(const fault_cell& c) {
   if (c.recoveries_ns.empty()) return "";
+  if (never_recovers(c)) return "never";
+  if (c.unrecovered_ns > 0) return ">= " + duration_text(c.unrecovered_ns);
   std::int64_t longest_ns = 0;
-  for (const auto& r : c.recoveries_ns) {
-    if (!r) return "never";
-    longest_ns = std::max(longest_ns, *r);
-  }
+  for (const auto& r : c.recoveries_ns) longest_ns = std::max(longest_ns, r.value_or(0));
   return (c.has_upper_bounds ? "<= " : "") + duration_text(longest_ns);
 }
 
