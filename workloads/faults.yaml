@@ -607,7 +607,8 @@ warmup: 0s
 give_up_after: 20s
 floor: 0s
 faults:
-  - {do: pause, who: holder, at: 500ms, for: 3s}
+  # It resumes at 2.75 s, in the middle of the second client's hold.
+  - {do: pause, who: holder, at: 500ms, for: 2250ms}
 stop:
   duration: 8s
 --- # stale_release_between
