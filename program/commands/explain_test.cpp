@@ -46,7 +46,7 @@ TEST(explained_job, says_what_is_set) {
 
 TEST(explained_job, says_the_faults) {
   EXPECT_THAT(explanation_of("faults/stale_release"),
-              HasSubstr("\nfault    pause holder at 500ms, for 3s\n"));
+              HasSubstr("\nfault    pause holder at 500ms, for 2250ms\n"));
   EXPECT_THAT(explanation_of("contended"), Not(HasSubstr("fault ")));
 }
 
