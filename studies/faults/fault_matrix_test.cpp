@@ -121,12 +121,12 @@ TEST(fault_matrix, shows_the_slowest_recovery_of_a_run_with_several_faults) {
   EXPECT_THAT(faults_as("md", {run}), HasSubstr("safe, 4.0 s"));
   faults[0]["blocked_ns"] = 0;
   EXPECT_EQ(recovery_text(fault_cells({run})[0]), "<= 4.0 s");
+  EXPECT_EQ(json::parse(faults_as("json", {run}))[0]["has_upper_bounds"], true);
   faults[0].update({{"recovery_ns", nullptr}, {"blocked_ns", 30'000'000'000}});
   fault_cell unrecovered = fault_cells({run})[0];
   EXPECT_EQ(recovery_text(unrecovered), ">= 30.0 s");
   unrecovered.stuck = 1;
   EXPECT_EQ(recovery_text(unrecovered), "never");
-  EXPECT_EQ(json::parse(faults_as("json", {run}))[0]["has_upper_bounds"], true);
 }
 
 TEST(fault_matrix, has_a_dash_where_a_scenario_is_not_for_a_lock) {
