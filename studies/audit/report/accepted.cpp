@@ -55,7 +55,7 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
 std::string originals_of(const case_result& c) {
   // The same holds for boundary values and overlaps, which older files do not list.
   for (const char* const variant : {"generated.", "try.", "refused-try.", "timeout.shortest",
-                                    "lease.fraction", "renew.overlap-"}) {
+                                    "lease.fraction", "renew.overlap-", "acquire.overtaken."}) {
     if (c.id.starts_with(variant)) return "*";
   }
   const std::vector<std::string_view> parts = split(c.id, '.');
