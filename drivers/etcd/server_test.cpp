@@ -257,6 +257,27 @@ TEST(lock_service, excludes_the_mutex) {
   });
 }
 
+// The session learns how long a write takes when it opens, and that may be at a slow moment.
+TEST(lock_service, waits_until_the_deadline_after_a_slow_start) {
+  world{lock_service(), server_target()}.run([](world& w) -> task<void> {
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
+    const auto a = co_await w.open();
+    const auto held = co_await a->acquire(w.ask(seconds(20)));
+    EXPECT_TRUE(held.done());
+    for (const int timeout_ms : {0, 100, 250, 350, 600}) {
+      between.set_latency(milliseconds(100));
+      const auto b = co_await w.open("etcd://" + between.address(), 1);
+      between.set_latency(duration::zero());
+      const request asked = w.ask(milliseconds(timeout_ms));
+      const auto got = co_await b->acquire(asked);
+      EXPECT_FALSE(got.done());
+      EXPECT_TRUE(w.here.now() >= asked.deadline) << "with a timeout of " << timeout_ms << " ms";
+      co_await b->close();
+    }
+    co_await a->close();
+  });
+}
+
 // One command, whether or not it has to wait.
 TEST(lock_service, waits_on_the_server) {
   world{lock_service(), server_target()}.run([](world& w) -> task<void> {

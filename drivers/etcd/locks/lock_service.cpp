@@ -58,8 +58,9 @@ class service_session final : public lock_session {
   task<bool> wait_unless_queued(channel::exchange& lock, request r, hold mine, call_limits until) {
     const time_point end = until.reply_by(loop_.now());
     while (true) {
-      const bool ended =
-          co_await lock.ended_by(std::min(end, loop_.now() + mine.under->grant_latency));
+      const time_point check_at =
+          std::max(until.wait_until(), loop_.now() + mine.under->grant_latency);
+      const bool ended = co_await lock.ended_by(std::min(end, check_at));
       if (ended || loop_.now() >= end) co_return ended;
       const answer said =
           co_await etcd().call(range_path, first_created_request(key_of(r) + '/'), until);
