@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "harness/async/signal.hpp"
+#include "harness/faults/proxy/sockets.hpp"
 #include "harness/unique_fd.hpp"
 
 namespace lockmark::faults {
@@ -25,6 +26,8 @@ using namespace std::chrono_literals;
 using nlohmann::json;
 
 constexpr duration answer_within = 5s;
+// Before it can open a link, the process may have to start, and it resolves the server's name.
+constexpr duration open_within = answer_within + resolve_limit;
 
 // The process has `socket` as standard input and output, and ends when that closes.
 child_process start_proxy_process(const std::vector<std::string>& argv, int socket) {
@@ -110,7 +113,7 @@ task<json> proxy_process::state::ask(loop& l, json command) {
 json proxy_process::state::ask_and_block(json command) {
   const waiter_ptr w = say(std::move(command), nullptr, nullptr);
   std::unique_lock guard(lock);
-  const bool came = answered.wait_for(guard, answer_within, [&] { return !w->answer.is_null(); });
+  const bool came = answered.wait_for(guard, open_within, [&] { return !w->answer.is_null(); });
   if (!came) throw proxy_error("the proxy process is not responding");
   return checked(w->answer);
 }

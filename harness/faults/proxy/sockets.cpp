@@ -16,7 +16,7 @@ namespace lockmark::faults {
 namespace {
 
 constexpr duration lookup_limit = std::chrono::milliseconds{2500};
-constexpr duration probe_limit = std::chrono::milliseconds{1500};
+constexpr duration probe_limit = resolve_limit - lookup_limit;
 
 task<void> find_reachable(loop& l, std::vector<std::string> addresses, std::uint16_t port,
                           std::string& reachable) {

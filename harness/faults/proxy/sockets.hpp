@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "harness/time/clock.hpp"
 #include "harness/unique_fd.hpp"
 
 namespace lockmark::faults {
@@ -19,8 +20,10 @@ struct address {
 // Throws std::runtime_error if `text` is not an IP address.
 address numeric_address(const std::string& text, std::uint16_t port);
 
-// The host's first address that accepts a connection, or else its first. Takes at most 4 s. Throws
-// std::runtime_error with a sentence.
+inline constexpr duration resolve_limit = std::chrono::seconds{4};
+
+// The host's first address that accepts a connection, or else its first. Takes at most
+// `resolve_limit`. Throws std::runtime_error with a sentence.
 address resolve(const std::string& host, std::uint16_t port);
 
 void set_option(int socket, int level, int name, int value);
