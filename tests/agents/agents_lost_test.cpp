@@ -257,7 +257,7 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   auto small = agent_command(dir_, way.join(), "two");
   // So little that a slow machine fills it, too, before the agent takes its coordinator for gone.
   // If the coordinator is kept from its work, it fills before the stall, which ends no differently.
-  small.insert(small.end(), {"--buffer", "0.1"});
+  small.insert(small.end(), {"--buffer", "0.02"});
   program two(small, dir_.path());
   c.says("measuring");
   way.set(faults::link_mode::stall);
