@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -28,6 +29,21 @@ std::string with_short_ids(std::string text) {
     at = text.find_first_of(hexadecimal, at + (size >= long_id ? kept : size));
   }
   return text;
+}
+
+// What the rounds of a polling loop have in common: the number of words, and those that start with
+// a key's name. Their ids and numbers may vary, and so may all other words.
+std::string shape_of(std::string_view request) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  std::string shape;
+  for (std::string word : words_in(request, " ")) {
+    shape += ' ';
+    if (word.size() < 2 || word[0] != 'k' || !is_digit(word[1])) continue;
+    word.resize(std::min(word.find(".."), word.size()));
+    std::erase_if(word, [&](char c) { return is_digit(c) || (c >= 'a' && c <= 'f'); });
+    shape += word;
+  }
+  return shape;
 }
 
 bool is_same_step(const trace_event& a, const trace_event& b) {
@@ -110,8 +126,9 @@ void trace::add(const std::string& who, std::uint64_t connection, const wire_mes
     unanswered_[{who, connection, message.exchange}] = events_.size();
     add(who, event_kind::request, message.text);
     // Only their sizes tell a polling loop of bursts from a series of different requests.
-    events_.back().request_name =
-        (message.is_burst ? message.text : message.name) + std::to_string(key);
+    trace_event& added = events_.back();
+    added.request_name = message.is_burst ? message.text : message.name + shape_of(added.text);
+    added.request_name += std::to_string(key);
     return;
   }
   const auto asked = unanswered_.extract({who, connection, message.exchange});

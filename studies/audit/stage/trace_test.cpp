@@ -55,6 +55,19 @@ TEST_F(traces, shorten_long_ids) {
   EXPECT_EQ(log.events().at(0).text, "SET k1 b71caa..:30 60000");
 }
 
+TEST_F(traces, keep_different_uses_of_a_command_apart) {
+  for (const char* request : {"SET k1:owner a", "SET k1:count 1", "SET k1 a", "SET k1 a NX PX 9"}) {
+    exchange(request, "OK");
+  }
+  EXPECT_EQ(log.events().size(), 4U);
+}
+
+TEST_F(traces, merge_requests_that_differ_in_their_owner) {
+  exchange("SET k1/b71caac9-1e97-4a81-9aac-93bfa9bf05aa-lock-7 Zm9v", "nil");
+  exchange("SET k1/0f3d12e4-55aa-4c01-8b7e-0123456789ab-lock-12 YmFy", "nil");
+  EXPECT_EQ(log.events().size(), 1U);
+}
+
 TEST_F(traces, keep_different_results_apart) {
   exchange("DEL k1", "1");
   exchange("DEL k1", "0");
