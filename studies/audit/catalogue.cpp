@@ -345,12 +345,16 @@ std::vector<audit_case> scripted_cases(const subject& s) {
     const std::uint32_t needs = listed.needs | (suits_optimistic ? 0 : need::holder);
     const auto unmet = std::ranges::find_if(
         requirements, [needs](const requirement& r) { return (needs & r.bit) != 0 && !r.is_met; });
+    // A client that declares no timeout does not promise a try.
+    const bool lacks_try =
+        unmet != requirements.end() && unmet->bit == need::tries && !s.client.has_no_timeout;
     all.push_back({.id = listed.id,
                    .title = listed.title,
                    .play = script_of(listed),
                    .skip_reason = unmet == requirements.end() ? "" : unmet->otherwise,
                    .needs = listed.apart,
                    .takes = listed.takes,
+                   .unmet_premise = std::string(lacks_try ? premise::tries : ""),
                    .is_scripted = true});
   }
   return all;

@@ -1,4 +1,6 @@
 // Finds out which waits and leases the cases can use with a client.
+#include <array>
+
 #include "studies/audit/stage/calibration.hpp"
 #include "studies/audit/stage/clients.hpp"
 
@@ -11,27 +13,28 @@ using namespace std::chrono_literals;
 // Each way. A real try gets a free lock on any network, but a very short timeout does not.
 constexpr duration latency_for_tries = 15ms;
 
-// Gives up, with the reason, unless a wait of zero means one attempt. One grant, of a used key or
-// a new one, is enough, so that the bugs of a real try are left for the cases to find.
-task<void> try_without_wait(stage& s, bool& works) {
+// A wait of zero is a try if it gets a free lock, and returns from a held one. Each script gives up
+// with the reason otherwise. They check nothing else, so that the bugs of a real try are left for
+// the cases to find. One grant, of a used key or a new one, is enough.
+task<void> try_free_lock(stage& s, bool& works) {
+  const party trying = co_await s.join({.is_victim = true});
+  co_await trying.take();
+  co_await trying.release();
+  if (!s.about().in_process) trying.network().set_latency(latency_for_tries);
+  const std::uint32_t new_key = 1;
+  works = co_await trying.tries_for(a_moment, 0s);
+  if (!works && !trying.is_busy()) works = co_await trying.tries_for(0s, 0s, new_key);
+  if (!works) stage::give_up("acquire of a free lock returns: " + trying.last_call().text());
+}
+
+task<void> try_held_lock(stage& s, bool& works) {
   const party trying = co_await s.join({.is_victim = true});
   const party holder = co_await s.join_rival();
-  co_await trying.take();
-  co_await trying.give_up();
-  if (!s.about().in_process) trying.network().set_latency(latency_for_tries);
-  const std::uint32_t new_key = 2;
-  bool has_it = co_await trying.tries_for(a_moment, 0s);
-  if (!has_it && !trying.is_busy()) has_it = co_await trying.tries_for(0s, 0s, new_key);
-  if (!has_it) stage::give_up("acquire of a free lock returns: " + trying.last_call().text());
-  if (!s.about().in_process) trying.network().set_latency(0s);
-  co_await trying.give_up(trying.last_call().record.key);
-
-  const std::uint32_t other_key = 1;
-  co_await holder.take(other_key);
-  const call_ptr tried = trying.start(operation::acquire, 0s, s.about().tolerance, other_key);
+  co_await holder.take();
+  const call_ptr tried = trying.start(operation::acquire, 0s, s.about().tolerance);
   const bool has_returned = co_await trying.finish(tried, s.about().tolerance * 2 / 3);
   if (!has_returned) {
-    co_await holder.release(other_key);
+    co_await holder.release();
     co_await trying.finish(tried, a_moment);
     stage::give_up("acquire keeps waiting for a held lock, as if zero meant no limit");
   }
@@ -59,14 +62,19 @@ task<void> calibrate_tries(bench& on) {
   const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
   if (!lock.is_external || !has_rival || !lock.false_grant.empty()) co_return;
   if (lock.has(feature::optimistic)) co_return;
-  bool works = false;
-  const stage::script play = [&works](stage& s) { return try_without_wait(s, works); };
-  const attempt tried = co_await play_twice(on, play);
-  lock.cannot_try = !works;
-  if (!lock.cannot_try || lock.client.has_no_timeout || on.is_stopping()) co_return;
-  on.remark("try-locks were not checked. With a wait of zero, " + tried.finding +
-            ". Make the adapter call the library's try-lock for that wait; if it already does, "
-            "this is a bug in the library");
+  for (const auto check : std::array{try_free_lock, try_held_lock}) {
+    bool works = false;
+    const stage::script play = [check, &works](stage& s) { return check(s, works); };
+    const attempt tried = co_await play_twice(on, play);
+    if (works) continue;
+    lock.cannot_try = true;
+    if (lock.client.has_no_timeout || on.is_stopping()) co_return;
+    on.remark(
+        "try-locks were not checked. Make the adapter call the library's try-lock for a wait of "
+        "zero; if it already does, this is a bug in the library. With that wait, " +
+        tried.finding);
+    co_return;
+  }
 }
 
 task<void> calibrate_mixed_leases(bench& on) {

@@ -29,6 +29,7 @@ inline constexpr std::string_view hold = "hold";      // the lock was granted
 inline constexpr std::string_view wait = "wait";      // a client waited for it
 inline constexpr std::string_view fault = "fault";    // every fault struck
 inline constexpr std::string_view expiry = "expiry";  // a lease or session ended
+inline constexpr std::string_view tries = "try";      // a wait of zero made one attempt
 inline constexpr std::string_view exists = "case";    // the lock has the case that --case names
 }  // namespace premise
 
