@@ -103,8 +103,8 @@ void conclude_cases(const std::deque<case_entry>& entries, audit_result& result)
   for (const case_entry& e : entries) result.cases.push_back(result_of_entry(e));
   result.is_complete = std::ranges::all_of(entries, &case_entry::is_done);
   merge_causes(result.cases);
-  for (const note_topic topic :
-       {note_topic::overrun, note_topic::leftover, note_topic::state_per_key}) {
+  for (const note_topic topic : {note_topic::overrun, note_topic::leftover,
+                                 note_topic::state_per_key, note_topic::short_timeout}) {
     add_case_notes(result, topic);
   }
   if (result.doubt.empty()) result.doubt = doubt_about(entries, result.cases);

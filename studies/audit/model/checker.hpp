@@ -59,7 +59,7 @@ struct violation {
 };
 
 // A report has one note for each topic.
-enum class note_topic : std::uint8_t { none, overrun, leftover, state_per_key };
+enum class note_topic : std::uint8_t { none, overrun, leftover, state_per_key, short_timeout };
 
 struct judgement {
   std::vector<violation> violations{};  // the most serious first

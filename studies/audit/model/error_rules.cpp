@@ -14,6 +14,8 @@ using namespace std::chrono_literals;
 
 // A call that fails sooner has not been waiting for anything.
 constexpr duration prompt_failure = 200ms;
+// A shorter timeout can pass before the first request.
+constexpr duration usable_timeout = 10ms;
 
 bool error_mentions(const call_record& c, std::initializer_list<std::string_view> words) {
   const std::string text = lower_case(c.error);
@@ -21,10 +23,10 @@ bool error_mentions(const call_record& c, std::initializer_list<std::string_view
 }
 
 // Libraries throw if a client releases a lock that it has lost, or acquires one that it has not
-// released. A very short timeout can also pass before the first request.
+// released. They may also reject a timeout that is too short to use.
 bool is_misuse(const evidence& e, const call_record& c, const hold* held) {
   if (c.what != operation::acquire) return held == nullptr || held->certain_until < c.began;
-  if (c.is_try() ? c.error.empty() : c.wait < 10ms) return true;
+  if (c.is_try() ? c.error.empty() : c.wait < usable_timeout) return true;
   if (held == nullptr) return false;
   if (held->is_certain_at(c.began)) return !e.lock.is_reentrant;
   return std::ranges::none_of(e.h.calls, [&](const call_record& other) {
@@ -63,12 +65,15 @@ bool is_like_refusal(const evidence& e, const call_record& c) {
   });
 }
 
+// An adapter's line breaks arrive escaped.
+std::string error_line_of(const call_record& c) {
+  return c.error.substr(0, c.error.find("\\x0a"));
+}
+
 violation thrown_by(const call_record& c) {
   const duration took = c.ended - c.began;
-  // An adapter's line breaks arrive escaped.
-  const std::string first_line = c.error.substr(0, c.error.find("\\x0a"));
   violation v{rule::error,
-              fmt::format("{} throws without any fault: {}", name_of(c.what), first_line),
+              fmt::format("{} throws without any fault: {}", name_of(c.what), error_line_of(c)),
               fmt::format("gets an exception after {}, although nothing has disturbed the call",
                           in_milliseconds(took)),
               c.client,
@@ -93,6 +98,11 @@ std::string kind_of_error(std::string_view text) {
 
 void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found) {
   if (found.count(rule::error) > 0 || is_explained_by_fault(e, c)) return;
+  if (c.what == operation::acquire && !c.is_try() && c.wait < usable_timeout && !c.error.empty()) {
+    found.note = fmt::format("with a timeout of {}, acquire throws: {}", in_milliseconds(c.wait),
+                             error_line_of(c));
+    found.note_about = note_topic::short_timeout;
+  }
   if (is_like_refusal(e, c) || is_misuse(e, c, held)) return;
   if (!c.error.empty() && is_cut_off_by_timeout(e, c)) {
     found.doubt = thrown_by(c).finding +

@@ -150,7 +150,7 @@ std::string stage::name_of_client(std::uint32_t number) const {
 void stage::add_verdict(attempt& result) {
   const judgement found = judge();
   const history& h = notes_->events;
-  result.note = found.note;
+  result.note = notes_->log.cleaned(found.note);
   result.note_about = found.note_about;
   if (found.violations.empty()) {
     if (result.is == verdict::fail) {
