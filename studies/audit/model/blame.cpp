@@ -73,7 +73,7 @@ const char* leftover_of(const evidence& e, const call_record* c) {
   const fault_record* const fault = fault_between(e.h, c->process, c->began, e.h.now);
   const bool has_session = e.lock.is_session_bound;
   if (fault != nullptr && fault->what == disruption::exit) {
-    if (c->got == reply::none) return "the lock never expires if the caller dies here";
+    if (c->got == reply::none) return "the lock stays taken if the caller dies here";
     const bool has_other_watchdog =
         e.lock.has_watchdog && std::ranges::any_of(e.holds, [&](const hold& held) {
           return held.grant->key == c->key && held.given_up_at == never;

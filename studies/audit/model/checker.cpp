@@ -31,6 +31,12 @@ std::string leftover_cause(const history& h, const call_record& c, time_point by
   return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
 }
 
+bool is_grant_to_dead_client(const history& h, const call_record* c) {
+  if (c == nullptr || c->what != operation::acquire || !c->succeeded()) return false;
+  const fault_record* const fault = fault_between(h, c->process, c->began, h.now);
+  return fault != nullptr && fault->what == disruption::exit;
+}
+
 judgement by_severity(judgement found) {
   std::ranges::stable_sort(found.violations, {},
                            [](const violation& v) { return std::pair{v.broken, v.is_transient}; });
@@ -107,6 +113,8 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
     clues.push_back("stopped, " + leftover_cause(h, *worst.witness, worst.at));
   } else if (worst.culprit != nullptr && worst.culprit->got == reply::none) {
     clues.push_back("stopped, " + clues.front());
+  } else if (worst.broken == rule::leftover && is_grant_to_dead_client(h, worst.culprit)) {
+    clues.push_back("stopped, " + leftover_cause(h, *worst.culprit, worst.culprit->ended));
   }
   if (worst.culprit == nullptr) return clues;
   if (worst.culprit->got == reply::cancelled) return {clues.front(), worst.finding};

@@ -109,13 +109,18 @@ void note_overrun(const evidence& e, judgement& found) {
 
 void check_timeouts(const evidence& e, judgement& found) {
   for (const call_record& c : e.h.calls) {
-    const bool is_disturbed = fault_before_end(e.h, c) != nullptr;
     const bool is_acquire = c.what == operation::acquire;
     const fault_record* const fault = fault_during(e.h, c);
     time_point due = due_at(e.lock, e.h, c);
     const bool is_cancelled = fault != nullptr && cancels(e.lock, e.h, *fault, c);
     if (is_cancelled && is_acquire && e.h.faults.size() == 1) due = fault->ended + e.lock.tolerance;
     if (std::min(c.ended, e.h.now) > due) {
+      // An earlier fault does not explain a call that the server is still answering.
+      const bool is_polling = std::ranges::any_of(requests_of(e.h, c), [due](const auto* r) {
+        return r->answered != never && r->at > due - std::chrono::seconds{1};
+      });
+      const bool is_disturbed =
+          fault != nullptr || (fault_before_end(e.h, c) != nullptr && !is_polling);
       const char* const finding =
           is_cancelled && is_acquire ? "a cancelled acquire keeps waiting"
           : is_disturbed ? "the call never returns, although the server is reachable again"

@@ -81,6 +81,8 @@ void check_leaks(const evidence& e, judgement& found) {
                                 fmt::format("{} rounds raised the number of {} from {} to {}",
                                             rounds, what, found_in(e.h.counts[0], what), last),
                                 0, e.h.now});
+    // Every round acquires and releases, so a leak in those calls shows in all kinds of round.
+    found.violations.back().clue = "leak: " + what;
     return;
   }
 }

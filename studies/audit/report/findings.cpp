@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -37,12 +38,18 @@ auto complexity_of(const case_result& c) {
 }
 
 // A finding is headed by its simplest case among those that always break its most serious rule. An
-// empty trace proves nothing, however short it is.
+// empty trace proves nothing, however short it is. Between traces of about the same length, the
+// case that failed more often wins.
 auto rank_as_example(const case_result* c) {
   const attempt& shown = c->shown;
   const auto severity = std::ranges::find_first_of(rule_names, shown.rules) - rule_names.begin();
-  return std::tuple{c->is_accepted,       severity,          c->failures < c->attempts,
-                    shown.events.empty(), complexity_of(*c), -std::int64_t{c->failures},
+  return std::tuple{c->is_accepted,
+                    severity,
+                    c->failures < c->attempts,
+                    shown.events.empty(),
+                    complexity_of(*c),
+                    std::bit_width(shown.events.size()),
+                    -std::int64_t{c->failures},
                     shown.events.size()};
 }
 
