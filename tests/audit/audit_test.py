@@ -33,7 +33,7 @@ DEFECTS = [
     ("watchdog_gives_up", "watchdog.survives-failure", "after one failed renewal"),
     ("watchdog_outlives_cancel", "acquire.cancel.1", "cancelled acquire leaves the lock held"),
     ("expiry_comes_second", "acquire.reset.2", "leaves the lock held beyond its lease"),
-    ("expiry_comes_second", "acquire.kill.1", "never expires"),
+    ("expiry_comes_second", "acquire.kill.1", "stays taken if the caller dies"),
     ("release_hides_errors", "release.lost-request.1", "reports success but leaves the lock"),
     ("blind_retry", "acquire.lost-reply.1", "reports failure but leaves the lock taken"),
     ("retry_counts_twice", "acquire.late-reply.1", "one release leaves the lock taken"),
@@ -67,6 +67,8 @@ DEFECTS = [
     ("hashes_watchdog_never_stops", "watchdog.stops", "keeps renewing"),
     ("try_needs_used_key", "try.free", "refused although the lock is free"),
     ("refused_try_deletes", "try.leaves-nothing", "two clients hold the lock"),
+    ("try_holds_nothing", "try.free", "two clients hold the lock"),
+    ("try_cannot_release", "try.free", "release throws without any fault"),
     ("try_needs_new_key", "try.free", "refused although the lock is free"),
     ("try_checks_then_sets", "try.race.2", "two clients hold the lock"),
     ("try_never_expires", "try.lease", "stays taken after its holder has died"),
@@ -202,16 +204,33 @@ class Calibration(InFolder):
                 status, result, cases = self.result(defect, "try.free", generated)
                 self.assertEqual((status, cases), (0, {"try.free": "SKIP", generated: "PASS"}))
                 self.assertIn(reason, " ".join(result["notes"]))
+                self.assertEqual(result["cases"][0]["unmet_premise"], "try")
+
+    def test_an_exception_for_the_shortest_wait_is_a_note(self):
+        for defect, count in (("short_wait_throws", 1), ("none", 0)):
+            _, result, cases = self.result(defect, "timeout.shortest")
+            self.assertEqual(cases, {"timeout.shortest": "PASS"})
+            self.assertEqual(" ".join(result["notes"]).count("1 ms, acquire throws"), count)
 
     def test_a_waiter_that_throws_at_its_timeout_is_told_to_refuse(self):
         _, result, cases = self.result("timeout_throws", "timeout.kept")
         self.assertEqual(cases, {"timeout.kept": "INCONCLUSIVE"})
         self.assertIn("must return a refusal", result["cases"][0]["finding"])
 
-    def test_a_stall_and_a_crash_at_the_same_request_are_one_finding(self):
-        _, result, cases = self.result("expiry_comes_second", "acquire.kill.1", "acquire.pause.2",
-                                       "acquire.delayed-reply.1")
-        self.assertEqual((set(cases.values()), len(result["findings"])), ({"FAIL"}, 1))
+    def test_one_defect_is_one_finding(self):
+        def play(row):
+            return self.result(*row)
+
+        rows = [
+            ("expiry_comes_second", "acquire.kill.1", "acquire.pause.2", "acquire.delayed-reply.1"),
+            ("try_never_expires", "try.lease", "try.kill.1"),
+            ("records_each_owner", "leak.cycles", "leak.waits"),
+            ("fraction_is_forever", "timeout.kept", "try.lost-reply.1"),
+        ]
+        with ThreadPoolExecutor(len(rows)) as pool:
+            for row, (_, result, cases) in zip(rows, pool.map(play, rows)):
+                with self.subTest(row[0]):
+                    self.assertEqual((set(cases.values()), len(result["findings"])), ({"FAIL"}, 1))
 
     def test_state_for_each_key_is_a_note(self):
         for defect, count in (("counts_each_key", 1), ("none", 0)):

@@ -76,6 +76,7 @@ class FlawedLock(lockmark.Adapter):
         self.redis = Connection(setup, 1 if self.times_out else None)
         self.redis.ask("PING")
         self.released = set()
+        self.tried = set()
         self.calls, self.holds = collections.Counter(), set()
         setup.label = f"flawed {self.defect}"
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
@@ -117,6 +118,10 @@ class FlawedLock(lockmark.Adapter):
             return ask("SETNX", name, owner) and ask("PEXPIRE", name, lease_ms)
         if self.defect == "never_expires" or (is_try and self.defect == "try_never_expires"):
             return ask("SETNX", name, owner)
+        if is_try and self.defect == "try_holds_nothing":
+            return not ask("EXISTS", name)
+        if self.defect == "records_each_owner":
+            ask("SET", f"{name}:{owner}", 1)
         if is_try and self.defect == "try_halves_lease":
             lease_ms //= 2
         if self.defect == "checks_then_sets" or (is_try and self.defect == "try_checks_then_sets"):
@@ -142,6 +147,10 @@ class FlawedLock(lockmark.Adapter):
             return None
         if call.wait == 0 and self.defect == "zero_is_forever":
             call.wait = 3600
+        if 0 < call.wait < 1 and self.defect == "fraction_is_forever":
+            call.wait = 3600
+        if 0 < call.wait < 0.005 and self.defect == "short_wait_throws":
+            raise ValueError("sleep length must be non-negative")
         if self.defect == "counts_each_key":
             self.redis.ask("INCR", call.name + ":count")
         if self.defect == "token_comes_first":
@@ -177,6 +186,8 @@ class FlawedLock(lockmark.Adapter):
         if self.defect == "drops_late_grant" and 0 < call.wait < time.monotonic() - began:
             return None
         self.holds.add(owner)
+        if call.wait == 0:
+            self.tried.add(owner)
         if self.defect == "same_token":
             call.token = 7
         if self.defect == "token_comes_second":
@@ -221,6 +232,8 @@ class FlawedLock(lockmark.Adapter):
         ask = self.redis.ask
         self.released.add(owner)
         self.holds.discard(owner)
+        if owner in self.tried and self.defect == "try_cannot_release":
+            raise RuntimeError("cannot release")
         if self.defect == "few_threads" and len(self.holds) > 4:
             raise KeyError(call.name)
         if self.defect == "release_throws":
