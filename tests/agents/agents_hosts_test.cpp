@@ -84,8 +84,9 @@ class every_server : public on_hosts, public testing::WithParamInterface<server_
 TEST_P(every_server, is_pressed_from_three_hosts) {
   const auto servers = local::cluster::start(GetParam().topology);
   // Nobody gives up: each attempt that the server sees is a grant.
-  program c = start_coordinator(dir_, servers.target(), 3,
-                                {"--lock", GetParam().lock, "--set", "wait=30s"});
+  program c = start_coordinator(
+      dir_, servers.target(), 3,
+      {"--lock", GetParam().lock, "--set", "wait=30s", "--set", "stop.samples=60"});
   start_agents(c);
   const ended e = c.wait(90s);
   EXPECT_TRUE(passed_or_noisy(e)) << what_agents_said();

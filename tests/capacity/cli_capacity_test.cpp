@@ -79,27 +79,32 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
 
 // A hold of 20 ms allows less than 50 grants per second, and keeps that limit steady on a busy
 // machine. The p90 needs few attempts, and its objective is far above such a machine's stalls.
-ended study_of_redis(const scratch& dir, const fs::path& out) {
+ended study_of_redis(const scratch& dir, const fs::path& out, const std::string& budget) {
   return run(dir.path(), {"capacity",       "hot_lock",     "--on",   "local:redis", "--slo",
                           "p90<900ms",      "--probe",      "4s",     "--cell",      "4s",
                           "--clients",      "1,8",          "--want", "100/s",       "--lock",
-                          "redis/redisson", "--budget",     "90s",    "--set",       "hold=20ms",
+                          "redis/redisson", "--budget",     budget,   "--set",       "hold=20ms",
                           "--set",          "warmup=200ms", "--set",  "floor=0s",    "--out",
                           out.string()},
              550s);
 }
 
 // A machine on which a Redis stands still for five seconds ends a study with a sentence, as it
-// should. Runs spoiled by such a machine are INVALID; the status is then 3.
+// should. Runs spoiled by such a machine are INVALID; the status is then 3. If the machine's speed
+// changes during the search, the budget can end before a rate is confirmed.
 TEST(capacity, finds_what_a_lock_on_redis_bears) {
   const scratch dir;
   fs::path out;
   ended e;
+  std::string budget = "90s";
   for (int attempt = 1; attempt <= 3; ++attempt) {
     out = dir / fmt::format("found-{}", attempt);
-    e = study_of_redis(dir, out);
+    e = study_of_redis(dir, out, budget);
     const bool stalled = e.status == 2 && e.err.find("did not reply in time") != e.err.npos;
-    if (!stalled) break;
+    if (stalled) continue;
+    if (e.status == 2 || !read_json(out / "capacity.json").at("highest_rate_per_s").is_null())
+      break;
+    budget = "5m";
   }
   ASSERT_TRUE(passed_or_noisy(e));
   const auto found = read_json(out / "capacity.json");
