@@ -11,7 +11,8 @@
 // In a job that writes, the SELECT also reads the stock, and an UPDATE precedes the COMMIT.
 //
 // InnoDB's own timeout is in whole seconds, so a time limit on the statement ends the wait instead
-// (killer.hpp). The transaction is then rolled back.
+// (killer.hpp). The transaction is then rolled back. A try uses NOWAIT instead, because the
+// shortest time limit can also end a statement that waits for nobody.
 //
 // With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction. At
 // REPEATABLE READ, that SELECT has locked a gap, and the inserts of two clients can deadlock.
@@ -83,14 +84,20 @@ task<answer> for_update_session::lock_row(connection& c, request r) {
     case patience::yes: break;
   }
   const duration left = r.deadline - loop_.now();
+  if (left <= duration::zero()) {
+    return c.query("SELECT " + row + " /*M!100300 NOWAIT */ /*!80001 NOWAIT */", reply_by(r));
+  }
   return killer_.wait(c, mariadb_time_limit(left) + "SELECT " + mysql_time_limit(left) + row, r);
 }
 
 // Locks the new row again, so that the result has the same form as that of an existing one.
 task<answer> for_update_session::create_row(connection& c, request r) {
+  const duration left = r.deadline - loop_.now();
+  const std::string limit = left > duration::zero()
+                                ? mariadb_time_limit(left)
+                                : "/*M!100300 SET STATEMENT innodb_lock_wait_timeout=0 FOR */ ";
   std::string sql =
-      fmt::format("{}INSERT INTO {} (name) VALUES ({})",
-                  mariadb_time_limit(r.deadline - loop_.now()), rows_.name(), rows_.key(r.key));
+      fmt::format("{}INSERT INTO {} (name) VALUES ({})", limit, rows_.name(), rows_.key(r.key));
   answer inserted = co_await killer_.wait(c, std::move(sql), r);
   // A rollback after a lost race would drop the attempt's earlier keys.
   const bool exists = inserted.done() || (r.joins && inserted.error == error_number::duplicate_key);

@@ -37,6 +37,18 @@ TEST_F(other_lock, for_update_without_an_index_locks_all_keys) {
   play(lock_without_index);
 }
 
+task<void> try_among_many_rows(server& s) {
+  co_await s.locks->load_rows(s.l, 0, 20'000, s.in(enough));
+  co_await sql::try_free_and_held(s);
+}
+
+// Without an index, the statement takes longer than the shortest time limit.
+TEST_F(other_lock, a_slow_try_gets_a_free_row) {
+  for (int k = 4; k < 20'000; ++k) run.keys.push_back("k" + std::to_string(k));
+  use("mysql/for_update", {{"indexed", "false"}});
+  play(try_among_many_rows);
+}
+
 // Two commits within the second of a third: true if the last of them was not refused.
 task<bool> overwrite(server& s, session& a, session& b) {
   // The rest of a second, in which no row's time changes.

@@ -9,6 +9,11 @@
 #include "drivers/postgres/connection/errors.hpp"
 
 namespace lockmark::postgres {
+namespace {
+
+const statement no_statement_timeout{"", "SET LOCAL statement_timeout = 0"};
+
+}  // namespace
 
 std::vector<const statement*> bound_lock::prepared() const {
   if (!in_transaction) return {&lock, &unlock};
@@ -18,6 +23,7 @@ std::vector<const statement*> bound_lock::prepared() const {
 }
 
 task<outcome<grant>> bound_session::acquire(request r) {
+  const bool is_try = r.deadline <= loop_.now();
   member& m = members_[r.client];
   hold* const held = find(r);
   if (held != nullptr && lock_.in_transaction) {
@@ -35,10 +41,10 @@ task<outcome<grant>> bound_session::acquire(request r) {
     if (!lent.done()) co_return lent.without_value<grant>();
     c = lent.value();
   }
-  send(*c, r, lock_.lock, lock_.in_transaction && !r.joins);
+  send(*c, r, lock_.lock, lock_.in_transaction && !r.joins, is_try);
   co_await c->ended(call_limits{r}.blocking_reply_by(loop_.now()));
   answer a = c->answered();
-  if (!lock_.insert.sql.empty() && a.done() && a.empty()) a = co_await create_row(*c, r);
+  if (!lock_.insert.sql.empty() && a.done() && a.empty()) a = co_await create_row(*c, r, is_try);
   const outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
   if (!end.done()) {
     co_return co_await clear_up(*c, r, end, lock_.in_transaction || (!a.done() && held == nullptr));
@@ -53,10 +59,10 @@ task<outcome<grant>> bound_session::acquire(request r) {
 }
 
 // The INSERT waits for a transaction that is inserting the same row, which then has to be locked.
-task<answer> bound_session::create_row(connection& c, request r) const {
+task<answer> bound_session::create_row(connection& c, request r, bool is_try) const {
   answer a;
   for (const statement* next : {&lock_.insert, &lock_.lock}) {
-    send(c, r, *next, false);
+    send(c, r, *next, false, is_try);
     co_await c.ended(call_limits{r}.blocking_reply_by(loop_.now()));
     a = c.answered();
     if (!a.done() || !a.empty()) break;
@@ -77,10 +83,22 @@ task<outcome<grant>> bound_session::clear_up(connection& c, request r, outcome<g
   co_return end;
 }
 
-void bound_session::send(connection& c, request r, const statement& what, bool begins) const {
+// The shortest statement_timeout can also end a statement that waits for nobody. A try therefore
+// uses lock_timeout, so that it always gets a free lock.
+void bound_session::send(connection& c, request r, const statement& what, bool begins,
+                         bool is_try) const {
+  static const statement shortest_wait{"", "SET LOCAL lock_timeout = 1"};
   const std::string value = lock_.value_of(r.key);
-  send_limited(c, r, execution(what, value), begins ? &lock_.begin : nullptr,
-               lock_.waits ? lock_.wait_setting : "");
+  const step main = execution(what, value);
+  if (!is_try || !lock_.waits || lock_.wait_setting != "statement_timeout") {
+    return send_limited(c, r, main, begins ? &lock_.begin : nullptr,
+                        lock_.waits ? lock_.wait_setting : "");
+  }
+  c.wait_limit_ms = 0;
+  const step unlimited = execution(no_statement_timeout);
+  const step limit = execution(shortest_wait);
+  begins ? c.send({execution(lock_.begin), unlimited, limit, main})
+         : c.send({unlimited, limit, main});
 }
 
 task<outcome<std::uint64_t>> bound_session::read(const request& r) {
@@ -91,7 +109,6 @@ task<outcome<std::uint64_t>> bound_session::read(const request& r) {
 
 // After an error, the release's COMMIT rolls the transaction back.
 task<outcome<nothing>> bound_session::write(const request& r, std::uint64_t sold, std::uint64_t) {
-  static const statement no_limit{"", "SET LOCAL statement_timeout = 0"};
   const hold* const held = find(r);
   if (held == nullptr) co_return refusal::unavailable;
   connection& c = *held->link;
@@ -101,7 +118,7 @@ task<outcome<nothing>> bound_session::write(const request& r, std::uint64_t sold
   // A short wait timeout must not cancel the UPDATE or the COMMIT.
   const bool is_limited =
       lock_.waits && std::chrono::milliseconds{c.wait_limit_ms} < r.command_timeout / 2;
-  is_limited ? c.send({execution(no_limit), update}) : c.send(update);
+  is_limited ? c.send({execution(no_statement_timeout), update}) : c.send(update);
   co_await c.ended(reply_by(r));
   const answer a = c.answered();
   if (!a.done()) co_return failed_write(c, a);

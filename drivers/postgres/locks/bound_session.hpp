@@ -63,8 +63,8 @@ class bound_session final : public lock_session, public row_session {
   bool is_intact(request r, connection& c);
   bool holds_any_on(request r, const connection& c) const;
   void drop_holds_on(request r, connection& c);
-  void send(connection& c, request r, const statement& what, bool begins) const;
-  task<answer> create_row(connection& c, request r) const;
+  void send(connection& c, request r, const statement& what, bool begins, bool is_try) const;
+  task<answer> create_row(connection& c, request r, bool is_try) const;
   task<outcome<grant>> clear_up(connection& c, request r, outcome<grant> end, bool may_be_taken);
   void send_unlock(connection& c, request r, const statement& end_transaction) const;
   outcome<grant> failed(connection& c, const answer& a, request r) const;

@@ -51,6 +51,18 @@ TEST_F(server, advisory_numbers_are_the_databases) {
   play(meet_another_application);
 }
 
+task<void> try_with_slow_inserts(server& s) {
+  const std::string rows = table(s.run, {.suffix = "for_update", .columns = ""}).name();
+  co_await s.look("ALTER TABLE " + rows + " ADD CHECK (pg_sleep(0.02)::text = '')");
+  co_await sql::try_free_and_held(s);
+}
+
+// The statement takes longer than the shortest statement_timeout.
+TEST_F(server, a_slow_try_gets_a_free_row) {
+  use("postgres/for_update", {{"rows", "on_demand"}});
+  play(try_with_slow_inserts);
+}
+
 // The sweeper takes the row from a slow holder, whose release is refused then.
 TEST_F(server, unique_key_is_swept) {
   use("postgres/unique_key", {{"sweep", "300ms"}});

@@ -35,6 +35,21 @@ inline task<void> keep_unswept(server_fixture& s) {
   co_await a->close();
 }
 
+inline task<void> try_free_and_held(server_fixture& s) {
+  const auto a = co_await s.open(1);
+  const auto b = co_await s.open(1);
+  const auto held = co_await a->acquire(s.ask(0, 0s));
+  EXPECT_TRUE(held.done());
+  const auto kept_out = co_await b->acquire(s.ask(0, 0s));
+  EXPECT_TRUE(kept_out.refused(refusal::deadline));
+  const request waiting = s.ask(0, 200ms);
+  const auto timed_out = co_await b->acquire(waiting);
+  EXPECT_TRUE(timed_out.refused(refusal::deadline));
+  EXPECT_TRUE(s.l.now() >= waiting.deadline - 10ms) << "the try's time limit has outlasted it";
+  co_await a->close();
+  co_await b->close();
+}
+
 // `disconnect` ends the connection of the only holder on the server.
 template <class Server>
 task<void> lose_the_connection(Server& s, task<void> (*disconnect)(Server&)) {
