@@ -62,7 +62,7 @@ bool may_be_accident(const audit::attempt& result, verdict expected) {
   const std::string& broken = result.rules.front();
   const bool is_overlap = broken == "exclusion" || broken == "harm" || broken == "renewal";
   return result.finding.find("expired") != std::string::npos || broken == "order" ||
-         broken == "validity" || (is_overlap && !result.is_proof);
+         broken == "validity" || result.may_be_slowness || (is_overlap && !result.is_proof);
 }
 
 // Repeats an attempt with longer times if its result may be an accident.
