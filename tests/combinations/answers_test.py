@@ -8,7 +8,9 @@ from support import Case, main
 
 
 def blames_host(study):
-    return study.get("answer", {}).get("cause") == "load_generator"
+    """If other tests take the CPU in the middle of a search, its steps contradict each other."""
+    cause = study.get("answer", {}).get("cause")
+    return cause == "load_generator" or (cause == "unsteady" and study["limited_by_harness"])
 
 
 class Studies(Case):
