@@ -44,8 +44,10 @@ lockmark_test(exec_conformance_test SOURCES conformance_test.cpp
 lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_test.cpp
   USES lm_exec lm_exec_readme lm_backends lm_local lm_conformance
   LABELS interop LONG)
-# It starts many JVMs at once, which can starve the agents and servers of other tests.
-set_tests_properties(exec_interop_test PROPERTIES RUN_SERIAL TRUE)
+if(LOCKMARK_BUILD_TESTS)
+  # It starts many JVMs at once, which can starve the agents and servers of other tests.
+  set_tests_properties(exec_interop_test PROPERTIES RUN_SERIAL TRUE)
+endif()
 
 lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp plain_report.cpp wire_read.cpp
   USES lm_async lm_config fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
