@@ -56,6 +56,8 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
                 "command_timeout=30s"})
           .job;
   if (!job.faults.empty()) return std::nullopt;
+  // The faulty driver wraps only the lock. writes_test checks that lost updates are counted.
+  job.write = config::write_mode::none;
   // Where no client meets another, nothing can be let through wrongly.
   if (job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1) return {};
   // Still a large key space, but one whose rows load quickly.
