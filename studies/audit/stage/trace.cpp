@@ -18,30 +18,30 @@ constexpr std::size_t longest_polling_round = 12;
 constexpr duration prompt_reply = std::chrono::milliseconds{100};
 constexpr duration same_moment = std::chrono::microseconds{200};
 
-// Shortens UUIDs and other long hexadecimal owner ids to their first characters.
-std::string with_short_ids(std::string text) {
-  constexpr const char* hexadecimal = "0123456789abcdef-";
-  constexpr std::size_t long_id = 24;
-  constexpr std::size_t kept = 6;
+constexpr const char* hexadecimal = "0123456789abcdef-";
+// An id of at least `long_id` characters is shown as its first `short_id`.
+constexpr std::size_t long_id = 24;
+constexpr std::size_t short_id = 6;
+
+// Replaces each hexadecimal number of at least `least` characters with its first `kept` and "..".
+std::string with_ids_cut(std::string text, std::size_t least, std::size_t kept) {
   for (auto at = text.find_first_of(hexadecimal); at != std::string::npos;) {
     const std::size_t size = std::min(text.find_first_not_of(hexadecimal, at), text.size()) - at;
-    if (size >= long_id) text.replace(at + kept, size - kept, "..");
-    at = text.find_first_of(hexadecimal, at + (size >= long_id ? kept : size));
+    if (size >= least) text.replace(at + kept, size - kept, "..");
+    at = text.find_first_of(hexadecimal, at + (size >= least ? kept : size));
   }
   return text;
 }
 
 // What the rounds of a polling loop have in common: the number of words, and those that start with
-// a key's name. Their ids and numbers may vary, and so may all other words.
+// a key's name, up to their first id or sequence number. All other words may vary.
 std::string shape_of(std::string_view request) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   std::string shape;
-  for (std::string word : words_in(request, " ")) {
+  for (const std::string& word : words_in(request, " ")) {
     shape += ' ';
-    if (word.size() < 2 || word[0] != 'k' || !is_digit(word[1])) continue;
-    word.resize(std::min(word.find(".."), word.size()));
-    std::erase_if(word, [&](char c) { return is_digit(c) || (c >= 'a' && c <= 'f'); });
-    shape += word;
+    if (word.size() < 2 || word[0] != 'k' || word[1] < '0' || word[1] > '9') continue;
+    const std::string name = with_ids_cut(word, short_id, 0);
+    shape += name.substr(0, name.find(".."));
   }
   return shape;
 }
@@ -107,7 +107,7 @@ std::string trace::cleaned(std::string text) const {
       text.erase(at, part.size());
     }
   }
-  return with_short_ids(without_logins(without_secrets(text, secrets_)));
+  return with_ids_cut(without_logins(without_secrets(text, secrets_)), long_id, short_id);
 }
 
 void trace::add(const std::string& who, event_kind kind, const std::string& text, bool is_refusal) {

@@ -62,6 +62,21 @@ TEST_F(traces, keep_different_uses_of_a_command_apart) {
   EXPECT_EQ(log.events().size(), 4U);
 }
 
+TEST_F(traces, keep_the_subkeys_of_a_key_apart) {
+  for (const char* key : {"k1:a", "k1:b", "k1:1", "k1:2", "k1:read", "k1:red"}) {
+    exchange(std::string("GET ") + key, "nil");
+  }
+  EXPECT_EQ(log.events().size(), 6U);
+}
+
+TEST_F(traces, merge_requests_that_differ_in_a_lease_id_or_a_sequence_number) {
+  for (const char* request : {"PUT k1/694d77aa9e38260f", "PUT k1/694d77aa9e382b31",
+                              "DEL k1/lock-0000000009", "DEL k1/lock-0000000010"}) {
+    exchange(request, "OK");
+  }
+  EXPECT_EQ(log.events().size(), 2U);
+}
+
 TEST_F(traces, merge_requests_that_differ_in_their_owner) {
   exchange("SET k1/b71caac9-1e97-4a81-9aac-93bfa9bf05aa-lock-7 Zm9v", "nil");
   exchange("SET k1/0f3d12e4-55aa-4c01-8b7e-0123456789ab-lock-12 YmFy", "nil");
