@@ -227,6 +227,17 @@ TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
   EXPECT_THAT(report::render(output_of(r, false), "csv"), HasSubstr(",harm,x,sequence.a-1,,"));
 }
 
+TEST(audit_report, prefers_the_case_that_failed_more_often_unless_its_trace_is_much_longer) {
+  const auto heading_with = [](std::size_t events) {
+    audit_result r{.is_complete = true};
+    r.cases = {failure_of("once", "x", 1, 8), failure_of("thrice", "x", 3, events)};
+    r.cases[0].attempts = 1;
+    return grouped(r, verdict::fail).at(0).cases.front()->id;
+  };
+  EXPECT_EQ(heading_with(10), "thrice");
+  EXPECT_EQ(heading_with(40), "once");
+}
+
 TEST(audit_report, is_never_green_with_a_doubt) {
   audit_result r = sample_audit();
   r.cases.resize(1);
