@@ -11,6 +11,8 @@ namespace lockmark::audit {
 namespace {
 
 constexpr duration longest_retry_pause = std::chrono::milliseconds{250};
+// A call that sent a request this recently, and got an answer, is polling rather than stuck.
+constexpr duration recent_request = 4 * longest_retry_pause;
 
 std::vector<pursuit> pursuits_in(const evidence& e) {
   std::vector<pursuit> all;
@@ -117,7 +119,7 @@ void check_timeouts(const evidence& e, judgement& found) {
     if (std::min(c.ended, e.h.now) > due) {
       // An earlier fault does not explain a call that the server is still answering.
       const bool is_polling = std::ranges::any_of(requests_of(e.h, c), [due](const auto* r) {
-        return r->answered != never && r->at > due - std::chrono::seconds{1};
+        return r->answered != never && r->at > due - recent_request;
       });
       const bool is_disturbed =
           fault != nullptr || (fault_before_end(e.h, c) != nullptr && !is_polling);
