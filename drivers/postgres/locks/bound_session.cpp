@@ -90,9 +90,9 @@ void bound_session::send(connection& c, request r, const statement& what, bool b
   static const statement shortest_wait{"", "SET LOCAL lock_timeout = 1"};
   const std::string value = lock_.value_of(r.key);
   const step main = execution(what, value);
-  if (!is_try || !lock_.waits || lock_.wait_setting != "statement_timeout") {
-    return send_limited(c, r, main, begins ? &lock_.begin : nullptr,
-                        lock_.waits ? lock_.wait_setting : "");
+  if (!is_try || !lock_.waits || !lock_.limits_statement) {
+    const char* const setting = lock_.limits_statement ? "statement_timeout" : "lock_timeout";
+    return send_limited(c, r, main, begins ? &lock_.begin : nullptr, lock_.waits ? setting : "");
   }
   c.wait_limit_ms = 0;
   const step unlimited = execution(no_statement_timeout);

@@ -20,8 +20,8 @@ struct bound_lock {
   // A hold is an open transaction, begun with the lock's statement and ended by COMMIT. How often
   // its owner has acquired it is counted here; otherwise the server counts.
   bool in_transaction = false;
-  bool waits = true;  // for the holder, in the server; otherwise the statement tries
-  std::string_view wait_setting = "lock_timeout";  // the timeout that ends a wait
+  bool waits = true;              // for the holder, in the server; otherwise the statement tries
+  bool limits_statement = false;  // statement_timeout ends a wait, instead of lock_timeout
   // Whether this answer is a grant. Throws no_server for one that cannot be.
   outcome<grant> (*judge)(const answer& a) = nullptr;
 

@@ -44,7 +44,7 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
   how->in_transaction = true;
   // A waiter queues for the tuple and then for the holder's transaction, and lock_timeout would
   // start again for each.
-  how->wait_setting = "statement_timeout";
+  how->limits_statement = true;
   how->value_of = [keys = setup.run_names.keys](std::uint32_t key) { return keys.name(key); };
   const bool skips = wait == "skip_locked";
   const char* const column = setup.stock ? "sold" : "1";
