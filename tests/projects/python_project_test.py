@@ -57,6 +57,7 @@ class PythonProject(ProjectCase):
             done = self.result_of("audit", *ON_REDIS, "--client", ADAPTER, *words, status=None)
             if not any("stalled" in case["finding"] for case in done["cases"]):
                 break
+        self.notes = " ".join(done["notes"])
         return {case["id"]: case["result"] for case in done["cases"]}
 
     def error_of_run(self):
@@ -124,12 +125,12 @@ class PythonProject(ProjectCase):
 
     def test_context_managers_of_redis_py(self):
         asynchronous = SCOPED_LOCK.replace("def hold", "async def hold")
-        expected = {"release.after-takeover": "PASS", "timeout.kept": "PASS"}
-        expected["release.error-reply.1"] = "LIMIT"
+        cases = ("release.after-takeover", "timeout.kept", "release.error-reply.1")
         for text in (SCOPED_LOCK, asynchronous.replace("redis.Redis", "redis.asyncio.Redis")):
             self.write_adapter(text)
             self.assert_holds()
-            self.assertEqual(self.audit(*expected), expected)
+            self.assertEqual(self.audit(*cases), dict.fromkeys(cases, "PASS"))
+            self.assertIn("after an error, the lock can stay taken", self.notes)
 
     def test_errors_name_the_file_and_the_line(self):
         for old, new, error in (
