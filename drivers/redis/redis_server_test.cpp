@@ -59,6 +59,41 @@ TEST_F(redis_server, scripts_survive_a_flushed_cache) {
   }
 }
 
+task<void> take_and_release(loop& l, session& s) {
+  const auto got = co_await s.acquire(by(l, 0));
+  EXPECT_TRUE(got.done());
+  const auto given = co_await s.release(by(l, 0));
+  EXPECT_TRUE(given.done());
+}
+
+// An ACL stands in for the network that loses the DEL of a latch. No call of the client fails,
+// because it notices that its idle connection was closed.
+task<void> lose_deletion_of_latch(loop& l, driver& d, std::string url, bool releases_again) {
+  const names run{"wire", {"a"}};
+  co_await d.prepare(l, l.now() + 20s);
+  const instance who{.id = "inst"};
+  const auto s = co_await d.open(l, who, l.now() + 20s);
+  redis_cli(url, "ACL SETUSER default -del '(+del ~lockmark:*)'");
+  co_await take_and_release(l, *s);
+  EXPECT_EQ(keys_of_run(url, run).size(), 1U);
+  redis_cli(url, "CLIENT KILL TYPE normal");
+  redis_cli(url, "ACL SETUSER default +@all clearselectors");
+  co_await l.sleep_for(150ms);
+  const auto got = co_await s->acquire(by(l, 0));
+  EXPECT_TRUE(got.done());
+  if (releases_again) co_await take_and_release(l, *s);
+  co_await s->close();
+  co_await d.wipe(l, l.now() + 20s);
+  EXPECT_EQ(keys_of_run(url, run), std::vector<std::string>{});
+}
+
+TEST_F(redis_server, a_latch_from_before_a_reconnect_is_wiped) {
+  for (const bool releases_again : {false, true}) {
+    const auto d = make(redisson());
+    run_to_end(l, lose_deletion_of_latch(l, *d, server->target(), releases_again));
+  }
+}
+
 // The test is over when those who get nothing have given up.
 task<void> acquire_and_note(loop& l, session& s, std::uint32_t client, int& granted) {
   const auto got = co_await s.acquire(by(l, client, 6s));

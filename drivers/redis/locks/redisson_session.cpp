@@ -188,18 +188,20 @@ void redisson_session::begin_giving_up(const rlock& what, std::string& latch) {
 // Like Redisson, does not wait for the answer to DEL.
 task<outcome<nothing>> redisson_session::give_up(rlock what, request r) {
   connection& c = client(r, what.place);
-  std::string before = std::exchange(latches_[what.place][r.client], {});
-  std::string& latch = latches_[what.place][r.client];
-  begin_giving_up(what, latch);
-  const auto said = co_await tell(what, r, scratch_, latch);
+  last_latch& latch = latches_[what.place][r.client];
+  last_latch before = std::exchange(latch, {});
+  begin_giving_up(what, latch.name);
+  const auto said = co_await tell(what, r, scratch_, latch.name);
   // Redisson stops renewing regardless of the answer.
   if (!watchdogs_.empty()) watchdogs_[what.place]->remove({what.number, r.client});
+  if (!before.name.empty() && (!said.done() || may_be_left(before)))
+    left_.emplace_back(what.place, std::move(before.name));
   if (!said.done()) {
-    if (!before.empty()) left_.emplace_back(what.place, std::move(before));
     remember_latch(what, r);
     co_return said.without_value<nothing>();
   }
-  c.post("DEL", latch);
+  latch.reconnects = sent().reconnects;
+  c.post("DEL", latch.name);
   if (!c.owed()) remember_latch(what, r);
   const bool held = was_held(said.value());
   was_given_up(r, held);
@@ -224,7 +226,9 @@ task<void> redisson_session::close() {
   for (std::size_t place = 0; place < places(); ++place) {
     for (std::uint32_t i = 0; i < latches_[place].size(); ++i) {
       const bool settled = co_await client({.client = i}, place).settle(limit);
-      if (!settled) left_.emplace_back(place, latches_[place][i]);
+      const last_latch& last = latches_[place][i];
+      if (!last.name.empty() && (!settled || may_be_left(last)))
+        left_.emplace_back(place, last.name);
     }
   }
   for (auto& [place, latch] : left_) {
@@ -277,7 +281,7 @@ void redisson_session::throw_unexpected(const rlock& what, const reply& said) co
 
 // The DEL of the client's last latch may have been lost with the request that just failed.
 void redisson_session::remember_latch(const rlock& what, const request& r) {
-  std::string& last = latches_[what.place][r.client];
+  std::string& last = latches_[what.place][r.client].name;
   if (!last.empty()) left_.emplace_back(what.place, std::exchange(last, {}));
 }
 

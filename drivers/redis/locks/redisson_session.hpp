@@ -142,8 +142,15 @@ class redisson_session : public lock_session {
   std::string_view new_request_id();
   void begin_giving_up(const rlock& what, std::string& latch);
 
+  // The DEL of a latch is not awaited, so a connection that breaks can lose it unnoticed.
+  struct last_latch {
+    std::string name;
+    std::uint64_t reconnects = 0;  // of the session, when the DEL was sent
+  };
+  bool may_be_left(const last_latch& last) const { return last.reconnects != sent().reconnects; }
+
   std::vector<std::unique_ptr<subscription>> messages_;  // by place
-  std::vector<std::vector<std::string>> latches_;        // by place, the last of each client
+  std::vector<std::vector<last_latch>> latches_;         // by place and client
   // Latches that may still exist, with their places.
   std::vector<std::pair<std::size_t, std::string>> left_;
   std::vector<bool> unconfirmed_;  // by client: no replica confirmed the last script's writes
