@@ -60,8 +60,9 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
   job.write = config::write_mode::none;
   // Where no client meets another, nothing can be let through wrongly.
   if (job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1) return {};
-  // Still a large key space, but one whose rows load quickly.
-  job.keys.keys = std::min<decltype(job.keys.keys)>(job.keys.keys, small_key_space + 1);
+  // The smallest large key space is quick to set up: it has few rows to load, and ZooKeeper's nodes
+  // are created on demand.
+  if (job.keys.keys >= small_key_space) job.keys.keys = small_key_space + 1;
   if (job.workload == "auto") job.workload = known.natural_workload(base, job);
   const workload_kind& workload = known.workload(job.workload);
   try {
