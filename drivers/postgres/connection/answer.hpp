@@ -39,6 +39,7 @@ struct answer {
   void own_asked(std::string text_of_it) { own_text_ = std::move(text_of_it); }
 
   void hold(result_handle r) { result_ = std::move(r); }
+  bool has_result() const { return result_ != nullptr; }
 
   // Rows changed. Throws no_server if the answer does not say.
   std::uint64_t affected() const;

@@ -85,7 +85,9 @@ void connection::send(const step& only) {
 
 void connection::send(std::initializer_list<step> together) {
   begin(true);
-  for (const step& s : together) send_one(s);
+  for (const step& s : together) {
+    if (s.what != nullptr) send_one(s);
+  }
   finish_sending();
 }
 
@@ -184,6 +186,7 @@ void connection::keep(result_handle r) {
   switch (PQresultStatus(r.get())) {
     case PGRES_COMMAND_OK:
     case PGRES_TUPLES_OK:
+      if (answer_.has_result() && std::string_view{PQcmdStatus(r.get())} == "SET") return;
       if (answer_.sqlstate.empty()) answer_.hold(std::move(r));
       return;
     case PGRES_FATAL_ERROR: return keep_error(*r);

@@ -93,11 +93,11 @@ class connection final : private socket_watch::listener {
 
   // Sends one statement, or several that begin together and fail together from the first that
   // fails. Then ended() waits, and answered() takes the answer: the first error, or that of the
-  // last. If there is none yet it cuts the connection, which is unusable until it comes. It throws
-  // no_server if the answer is not one that a PostgreSQL server gives, or is longer than any of
-  // those asked for. REQUIRES: one of these at a time.
+  // last statement other than SET. If there is none yet it cuts the connection, which is unusable
+  // until it comes. It throws no_server if the answer is not one that a PostgreSQL server gives, or
+  // is longer than any of those asked for. REQUIRES: one of these at a time.
   void send(const step& only);
-  void send(std::initializer_list<step> together);
+  void send(std::initializer_list<step> together);  // skips the steps without a statement
   signal::waiter ended(time_point deadline) { return ended_.wait_until(deadline); }
   answer answered();
 

@@ -9,11 +9,6 @@
 #include "drivers/postgres/connection/errors.hpp"
 
 namespace lockmark::postgres {
-namespace {
-
-const statement no_statement_timeout{"", "SET LOCAL statement_timeout = 0"};
-
-}  // namespace
 
 std::vector<const statement*> bound_lock::prepared() const {
   if (!in_transaction) return {&lock, &unlock};
@@ -85,20 +80,28 @@ task<outcome<grant>> bound_session::clear_up(connection& c, request r, outcome<g
 
 // The shortest statement_timeout can also end a statement that waits for nobody. A try therefore
 // uses lock_timeout, so that it always gets a free lock.
+//
+// A short limit must not cancel the holder's UPDATE or COMMIT either. It is lifted as part of the
+// acquire, because it can cancel even the SET that lifts it.
 void bound_session::send(connection& c, request r, const statement& what, bool begins,
                          bool is_try) const {
   static const statement shortest_wait{"", "SET LOCAL lock_timeout = 1"};
+  static const statement no_lock_timeout{"", "SET LOCAL lock_timeout = 0"};
+  static const statement no_statement_timeout{"", "SET LOCAL statement_timeout = 0"};
   const std::string value = lock_.value_of(r.key);
   const step main = execution(what, value);
-  if (!is_try || !lock_.waits || !lock_.limits_statement) {
-    const char* const setting = lock_.limits_statement ? "statement_timeout" : "lock_timeout";
-    return send_limited(c, r, main, begins ? &lock_.begin : nullptr, lock_.waits ? setting : "");
+  const statement* const begin = begins ? &lock_.begin : nullptr;
+  if (!lock_.waits) return send_limited(c, r, main, begin, "");
+  if (!lock_.limits_statement) return send_limited(c, r, main, begin, "lock_timeout");
+  const bool writes = !lock_.update.sql.empty();
+  // An earlier statement of this transaction may have lifted the limit.
+  if (is_try || (writes && !begins)) c.wait_limit_ms = 0;
+  if (is_try) {
+    return c.send({step{begin}, execution(no_statement_timeout), execution(shortest_wait), main,
+                   step{writes ? &no_lock_timeout : nullptr}});
   }
-  c.wait_limit_ms = 0;
-  const step unlimited = execution(no_statement_timeout);
-  const step limit = execution(shortest_wait);
-  begins ? c.send({execution(lock_.begin), unlimited, limit, main})
-         : c.send({unlimited, limit, main});
+  const bool lifts = writes && r.deadline - loop_.now() < r.command_timeout / 2;
+  send_limited(c, r, main, begin, "statement_timeout", lifts ? &no_statement_timeout : nullptr);
 }
 
 task<outcome<std::uint64_t>> bound_session::read(const request& r) {
@@ -114,11 +117,7 @@ task<outcome<nothing>> bound_session::write(const request& r, std::uint64_t sold
   connection& c = *held->link;
   const std::string name = lock_.value_of(r.key);
   const std::string value = std::to_string(sold);
-  const step update = execution(lock_.update, name, value);
-  // A short wait timeout must not cancel the UPDATE or the COMMIT.
-  const bool is_limited =
-      lock_.waits && std::chrono::milliseconds{c.wait_limit_ms} < r.command_timeout / 2;
-  is_limited ? c.send({execution(no_statement_timeout), update}) : c.send(update);
+  c.send(execution(lock_.update, name, value));
   co_await c.ended(reply_by(r));
   const answer a = c.answered();
   if (!a.done()) co_return failed_write(c, a);

@@ -74,16 +74,19 @@ task<outcome<nothing>> lock_session::change(request r, step s, std::string_view 
 
 // The timeout is set in the same round trip, unless it is right already.
 void lock_session::send_limited(connection& c, const request& r, const step& main,
-                                const statement* begin, std::string_view timeout) const {
+                                const statement* begin, std::string_view timeout,
+                                const statement* then) const {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(r.deadline - loop_.now());
   const auto needed = std::clamp<std::int64_t>(left.count(), 1, INT32_MAX);
   const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
-  if (timeout.empty() || is_set)
-    return begin != nullptr ? c.send({execution(*begin), main}) : c.send(main);
+  if (timeout.empty() || is_set) {
+    const bool is_alone = begin == nullptr && then == nullptr;
+    return is_alone ? c.send(main) : c.send({step{begin}, main, step{then}});
+  }
   const statement set_limit{"", set_statement(c, timeout, std::to_string(needed))};
   const step limit = execution(set_limit);
   c.wait_limit_ms = c.is_pooled() ? 0 : needed;  // behind a pooler, it ends with the transaction
-  begin != nullptr ? c.send({execution(*begin), limit, main}) : c.send({limit, main});
+  c.send({step{begin}, limit, main, step{then}});
 }
 
 outcome<nothing> lock_session::failed_write(connection& c, const answer& failed) const {

@@ -49,9 +49,9 @@ class lock_session : public session {
   static constexpr std::chrono::milliseconds late_end{10};
 
   // Sends a step, after `begin` unless that is null. Unless `timeout` is empty, that setting makes
-  // the server end the step at the request's deadline.
+  // the server end the step at the request's deadline. `then`, if given, is a SET that follows it.
   void send_limited(connection& c, const request& r, const step& main, const statement* begin,
-                    std::string_view timeout) const;
+                    std::string_view timeout, const statement* then = nullptr) const;
 
   // The outcome of a statement on the stock. Throws no_server as ask() does.
   outcome<nothing> failed_write(connection& c, const answer& failed) const;

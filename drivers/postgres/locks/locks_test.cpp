@@ -63,6 +63,36 @@ TEST_F(server, a_slow_try_gets_a_free_row) {
   play(try_with_slow_inserts);
 }
 
+task<void> write_slowly_after_short_waits(server& s) {
+  const std::string rows = table(s.run, {.suffix = "for_update", .columns = ""}).name();
+  co_await s.look("ALTER TABLE " + rows + " ADD CHECK (sold = 0 OR pg_sleep(0.7)::text = '')");
+  const auto a = co_await s.open(2);
+  const auto briefly = [&s](std::uint32_t key, std::uint32_t client, bool joins = false) {
+    request r = s.ask(key, 500ms, client);
+    r.command_timeout = 10s;
+    r.joins = joins;
+    return r;
+  };
+  const auto held = co_await a->acquire(briefly(1, 0));
+  EXPECT_TRUE(held.done());
+  const auto written = co_await a->rows()->write(s.ask(1, enough, 0), 1, 0);
+  EXPECT_TRUE(written.done());
+
+  const auto first = co_await a->acquire(briefly(0, 1));
+  EXPECT_TRUE(first.done());
+  const auto second = co_await a->acquire(briefly(1, 1, true));
+  EXPECT_TRUE(second.refused(refusal::deadline));
+  co_await a->close();
+}
+
+TEST_F(server, a_short_wait_limits_every_key_but_not_the_write) {
+  const lock_kind kind = for_update();
+  driver_setup setup{.target = target(), .run_names = run, .options = {}, .stock = 0};
+  for (const lock_option& o : kind.options) setup.options.emplace(o.name, o.preset);
+  locks = kind.make(setup);
+  play(write_slowly_after_short_waits);
+}
+
 // The sweeper takes the row from a slow holder, whose release is refused then.
 TEST_F(server, unique_key_is_swept) {
   use("postgres/unique_key", {{"sweep", "300ms"}});
