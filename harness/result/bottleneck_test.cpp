@@ -124,6 +124,17 @@ TEST_F(busy_clients, do_not_blame_a_server_that_kept_replying) {
   EXPECT_EQ(advice(), "bottleneck_stall");
 }
 
+TEST_F(busy_clients, have_no_outage_if_they_only_run_in_step_on_a_slow_network) {
+  r.window_ns = 5'000'000'000;
+  r.found.longest_gap_ns = 1'600'000'000;
+  r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 1'500'000'000});
+  r.totals[series::service].record(910'000'000, 16);
+  r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{900}};
+  EXPECT_NE(advice(), "bottleneck_stall");
+  r.probe->lone_acquire = std::chrono::milliseconds{1};
+  EXPECT_EQ(advice(), "bottleneck_stall");
+}
+
 TEST_F(busy_clients, have_an_outage_although_the_host_stalled_during_it) {
   r.window_ns = 10'000'000'000;
   r.self.frozen.worst_share = 0.2;

@@ -167,8 +167,11 @@ std::optional<cause> find_outage(const result& r, double busy_ns) {
   const double usual_gap_ns = grants == 0 ? 0 : (awake_ns - gap_ns) / grants;
   const stats::histogram& holds = r.totals[series::hold];
   const double hold_ns = holds.empty() || stall_ns < check::least_unserved_ns ? 0 : holds.mean_ns();
-  const bool was_wanted =
-      n.not_granted() > 0 || 2 * static_cast<double>(r.totals[series::service].max_ns()) > stall_ns;
+  // Clients that run in step on a slow network leave long gaps too, but none of their calls takes
+  // longer than it does without load.
+  const duration usual_acquire = r.probe ? r.probe->lone_acquire.value_or(duration{}) : duration{};
+  const std::int64_t delay_ns = r.totals[series::service].max_ns() - usual_acquire.count();
+  const bool was_wanted = n.not_granted() > 0 || 2 * static_cast<double>(delay_ns) > stall_ns;
   if (!was_wanted || stall_ns < 2 * usual_gap_ns ||
       stall_ns < gaps_per_outage * (usual_gap_ns - hold_ns))
     return std::nullopt;
