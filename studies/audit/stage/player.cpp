@@ -119,6 +119,11 @@ class player {
     for (const injector& f : faults_) {
       if (f.missed() != nullptr) stage::miss_premise(verdict::skip, premise::fault, f.missed());
     }
+    if (plan_.must_replace_session) {
+      const std::uint32_t victim = cast_.front()->who.state().number;
+      if (const auto unmet = find_unshown_recovery(stage_.history_so_far(), victim); unmet)
+        stage::miss_premise(verdict::inconclusive, unmet->name, unmet->reason);
+    }
     const judgement found = stage_.judge();
     const bool was_unavailable = !found.limits.empty() || found.note_about == note_topic::leftover;
     if (was_unavailable && plan_.faults.size() > count_faults(fault_kind::latency)) return;

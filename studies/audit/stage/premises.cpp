@@ -60,4 +60,12 @@ std::optional<unmet_premise> find_unmet_premise(const sequence& planned, const l
   return unmet_premise{premise::wait, "the hold had ended before a client waited for it"};
 }
 
+std::optional<unmet_premise> find_unshown_recovery(const history& h, std::uint32_t client) {
+  const auto last = std::find_if(h.calls.rbegin(), h.calls.rend(), [client](const call_record& c) {
+    return c.client == client && c.what == operation::acquire;
+  });
+  if (last == h.calls.rend() || !last->failed()) return std::nullopt;
+  return unmet_premise{premise::hold, "the client did not get the lock again after the fault"};
+}
+
 }  // namespace lockmark::audit

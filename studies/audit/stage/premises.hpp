@@ -19,4 +19,8 @@ std::optional<unmet_premise> find_unmet_premise(const sequence& planned, const l
                                                 const history& h,
                                                 const std::vector<std::uint32_t>& client_numbers);
 
+// A case about recovery cannot pass while the client's acquires still end with errors. On a slow
+// machine, they may be too far apart to prove that it never recovers.
+std::optional<unmet_premise> find_unshown_recovery(const history& h, std::uint32_t client);
+
 }  // namespace lockmark::audit

@@ -35,5 +35,16 @@ TEST(premises, need_a_waiter_that_meets_the_hold) {
   }
 }
 
+TEST(premises, need_a_client_that_works_again_after_a_fault) {
+  story s(with_session);
+  s.acquire(0, 0, 1);
+  for (int began = 20'000; began < 40'000; began += 2000)
+    s.acquire(0, began, began + 900, reply::error);
+  s.acquire(1, 40'000, 40'001);
+  EXPECT_TRUE(find_unshown_recovery(s.events, 0));
+  s.acquire(0, 41'000, 41'001);
+  EXPECT_FALSE(find_unshown_recovery(s.events, 0));
+}
+
 }  // namespace
 }  // namespace lockmark::audit
