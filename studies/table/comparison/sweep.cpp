@@ -3,6 +3,7 @@
 
 #include "harness/report/text.hpp"
 #include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/language.hpp"
 #include "studies/table/rows/summary.hpp"
