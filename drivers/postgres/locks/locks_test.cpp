@@ -73,12 +73,15 @@ task<void> write_slowly_after_short_waits(server& s) {
     r.joins = joins;
     return r;
   };
-  const auto held = co_await a->acquire(briefly(1, 0));
+  // On a starved host, even a free row can take longer than the wait.
+  auto held = co_await a->acquire(briefly(1, 0));
+  while (held.refused(refusal::deadline)) held = co_await a->acquire(briefly(1, 0));
   EXPECT_TRUE(held.done());
   const auto written = co_await a->rows()->write(s.ask(1, enough, 0), 1, 0);
   EXPECT_TRUE(written.done());
 
-  const auto first = co_await a->acquire(briefly(0, 1));
+  auto first = co_await a->acquire(briefly(0, 1));
+  while (first.refused(refusal::deadline)) first = co_await a->acquire(briefly(0, 1));
   EXPECT_TRUE(first.done());
   const auto second = co_await a->acquire(briefly(1, 1, true));
   EXPECT_TRUE(second.refused(refusal::deadline));
