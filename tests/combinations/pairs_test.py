@@ -29,7 +29,8 @@ SHORT_FORMS = {
 # The option of each feature, and what a run that used the feature records.
 FEATURES = {
     "--client": lambda run: run["provenance"]["lock_options"].get("client") == "my_lock.py",
-    "--agents": lambda run: "host-1" in str(run["hosts"]),
+    # A run with one instance uses only the agent that joined first.
+    "--agents": lambda run: re.search(r"host-[12]", str(run["hosts"])),
     "--trace": lambda run: "trace.csv" in run["provenance"]["job"],
     "--stage": lambda run: any(stage["attempts"] > 0 for stage in run["stages"]),
     "--connections": lambda run: "connections: pool(2)" in run["provenance"]["job"],
