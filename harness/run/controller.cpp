@@ -285,7 +285,7 @@ task<void> run_controller::warm_up(result& r) {
     sampled_at = now;
     settled = stats::warmup_ended(rates, window);
   }
-  r.warmup_s = std::chrono::duration<double>(loop_.now() - went_).count();
+  r.warmup_s = std::max(0.0, to_seconds(loop_.now() - went_));
 }
 
 // A moment that was announced to members elsewhere.
@@ -350,7 +350,7 @@ task<void> run_controller::measure(result& r) {
   r.how = ending::complete;
   faults_.begin(start, start + job_.stop_at_most);
   burst_watch burst(job_, start);
-  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer(r) &&
+  while (!must_end(r) && !enough(loop_.now() + pool_.notice()) && follow_pacer(r) &&
          !burst.has_stalled(loop_.now(), *collector_)) {
     co_await next_tick();
     // A late sample was taken just after some thread gave up its core: not at random.

@@ -210,5 +210,14 @@ TEST(overload, a_starved_checker_does_not_delay_an_interrupt) {
   EXPECT_TRUE(r.found.coverage.stopped_ns);
 }
 
+// With agents, this is every window that is shorter than their notice.
+TEST(overload, an_interrupt_ends_a_window_that_is_over_before_its_first_tick) {
+  overloaded_run run("memory/lock", "warmup: 1h\nstop: {samples: 0, duration: 1ns}\n",
+                     ample_backlog);
+  std::atomic<int> interrupts{1};
+  run.given.interrupts = &interrupts;
+  EXPECT_EQ(run_job(run.given, real_clock{}).how, ending::interrupted);
+}
+
 }  // namespace
 }  // namespace lockmark::run
