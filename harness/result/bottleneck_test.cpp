@@ -128,11 +128,19 @@ TEST_F(busy_clients, have_no_outage_if_they_only_run_in_step_on_a_slow_network) 
   r.window_ns = 5'000'000'000;
   r.found.longest_gap_ns = 1'600'000'000;
   r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 1'500'000'000});
-  r.totals[series::service].record(910'000'000, 16);
-  r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{900}};
-  EXPECT_NE(advice(), "bottleneck_stall");
-  r.probe->lone_acquire = std::chrono::milliseconds{1};
-  EXPECT_EQ(advice(), "bottleneck_stall");
+  r.job.clients = 64;
+  r.totals = {};
+  r.totals.counts[counter::granted] = 200;
+  r.totals[series::service].record(1'010'000'000, 200);
+  r.totals[series::release].record(505'000'000, 200);
+  for (const std::uint64_t timeouts : {0U, 4U}) {
+    r.totals.counts[counter::refused_deadline] = timeouts;
+    r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{1000},
+                            .lone_release = std::chrono::milliseconds{500}};
+    EXPECT_NE(advice(), "bottleneck_stall") << timeouts;
+    r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{1}};
+    EXPECT_EQ(advice(), "bottleneck_stall") << timeouts;
+  }
 }
 
 TEST_F(busy_clients, have_an_outage_although_the_host_stalled_during_it) {

@@ -9,7 +9,6 @@
 #include "harness/external_session.hpp"
 #include "harness/result/excuses.hpp"
 #include "harness/result/phrases.hpp"
-#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -139,13 +138,16 @@ std::optional<cause> find_leak(const result& r) {
 }
 
 // Waiting for a server that does not answer looks like waiting for a key.
-std::optional<cause> find_outage(const result& r, double busy_ns) {
+std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
   constexpr double shortest_outage_ns = 2e8;
   constexpr double gaps_per_outage = 20;
   constexpr double notable_share = 0.25;
   const tally& n = r.totals.counts;
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
-  const auto stall_ns = static_cast<double>(unserved_in_gap_ns(r));
+  const double busy_ns = waits.busy_ns();
+  // If the clients run in step, even a healthy server grants nothing for a release and an acquire.
+  const double calls_ns = waits.lone_release_ns().value_or(0) + waits.lone_acquire_ns().value_or(0);
+  const double stall_ns = static_cast<double>(unserved_in_gap_ns(r)) - calls_ns;
   if (stall_ns < shortest_outage_ns || r.job.is_standby()) return std::nullopt;
   const auto outage = [gap_ns](const char* id, double cost_ns) {
     return cause{
@@ -167,11 +169,8 @@ std::optional<cause> find_outage(const result& r, double busy_ns) {
   const double usual_gap_ns = grants == 0 ? 0 : (awake_ns - gap_ns) / grants;
   const stats::histogram& holds = r.totals[series::hold];
   const double hold_ns = holds.empty() || stall_ns < check::least_unserved_ns ? 0 : holds.mean_ns();
-  // Clients that run in step on a slow network leave long gaps too, but none of their calls takes
-  // longer than it does without load.
-  const duration usual_acquire = r.probe ? r.probe->lone_acquire.value_or(duration{}) : duration{};
-  const std::int64_t delay_ns = r.totals[series::service].max_ns() - usual_acquire.count();
-  const bool was_wanted = n.not_granted() > 0 || 2 * static_cast<double>(delay_ns) > stall_ns;
+  const bool was_wanted =
+      n.not_granted() > 0 || 2 * static_cast<double>(r.totals[series::service].max_ns()) > stall_ns;
   if (!was_wanted || stall_ns < 2 * usual_gap_ns ||
       stall_ns < gaps_per_outage * (usual_gap_ns - hold_ns))
     return std::nullopt;

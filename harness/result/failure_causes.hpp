@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "harness/result/result.hpp"
+#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 
@@ -19,8 +20,8 @@ bool client_hangs(const result& r);
 // Each returns nothing unless the evidence shows this cause.
 std::optional<cause> find_logged_errors(const result& r);
 std::optional<cause> find_refusals(const result& r);
-// Also estimates the time that it cost. `busy_ns`: see wait_analysis.
-std::optional<cause> find_outage(const result& r, double busy_ns);
+// Also estimates the time that it cost.
+std::optional<cause> find_outage(const result& r, const wait_analysis& waits);
 
 // Keys that stayed locked until their lease expired.
 std::optional<cause> find_leak(const result& r);

@@ -133,7 +133,7 @@ class accountant {
     for (const auto& failure :
          {find_starved_holders(r_), find_deadlocks(r_, waits_.busy_ns()), find_leak(r_)})
       book_rest(failure);
-    if (const auto outage = find_outage(r_, waits_.busy_ns());
+    if (const auto outage = find_outage(r_, waits_);
         outage && !is_explained && !is_gap_explained_) {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     }

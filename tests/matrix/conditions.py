@@ -110,6 +110,14 @@ def far_away(job):
     return job | {"rtt": "150ms", "keys": "own", "wait": "10s", "stop": {"duration": "5s"}}
 
 
+def in_step(job):
+    """The job with slow calls that keep the clients in step, and a few timeouts on shared keys."""
+    return job | {
+        "load": {"instances": 2, "clients": 32}, "rtt": "200ms", "rtt_jitter": "0ms",
+        "keys": "uniform(1000)", "keys_per_attempt": 1, "wait": "1500ms", "stop": {"duration": "5s"},
+    }
+
+
 def with_long_queue(job):
     """The job with so many clients for one connection that each request queues for 12 s."""
     return job | {

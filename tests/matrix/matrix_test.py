@@ -245,6 +245,10 @@ class Overload(Matrix):
                                ("redis/redisson_red", "redis-independent")):
             self.check(topology, {lock: conditions.far_away(self.job(lock, clients=2))})
 
+    def test_clients_that_run_in_step_have_no_outage(self):
+        locks = ("lua", "redisson_fair", "redisson_multi")
+        self.check("redis", {lock: conditions.in_step(self.job(f"redis/{lock}")) for lock in locks})
+
     def test_etcd_lock_service_times_out_while_it_holds_another_key(self):
         job = self.job("etcd/lock_service", "1ms") | {"keys": "uniform(6)", "keys_per_attempt": 2}
         self.check("etcd", {"two keys": job})
