@@ -129,7 +129,7 @@ TEST_F(busy_clients, have_no_outage_if_they_only_run_in_step_on_a_slow_network) 
   r.found.longest_gap_ns = 1'600'000'000;
   r.found.intervals.push_back({.scope = check::unserved_scope::all, .until_ns = 1'500'000'000});
   r.job.clients = 64;
-  r.totals = {};
+  r.totals = interval();
   r.totals.counts[counter::granted] = 200;
   r.totals[series::service].record(1'010'000'000, 200);
   r.totals[series::release].record(505'000'000, 200);
