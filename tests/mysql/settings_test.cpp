@@ -26,6 +26,11 @@ TEST_F(server_settings, every_lock_works_with_unusual_defaults) {
     EXPECT_EQ(details(doctor(kind.name), "failed"), "") << kind.name;
     expect_clean_run(kind.name);
   }
+  for (const char* lock : {"mysql/for_update", "mysql/atomic_update", "mysql/get_lock"}) {
+    expect_clean_run(lock, {"resource.write=locked"});
+  }
+  expect_clean_run("mysql/for_update", {"options.rows=on_demand"});
+  expect_clean_run("mysql/shedlock", {"options.time=client"});
 }
 
 TEST_F(server_settings, locks_work_at_the_lowest_isolation_level) {
@@ -94,6 +99,10 @@ TEST_F(server_settings, a_failing_init_connect_is_named) {
 TEST_F(server_settings, an_enforced_engine_without_row_locks_leaves_no_table) {
   set_global("enforce_storage_engine", "MyISAM");
   EXPECT_THAT(details(doctor("mysql/for_update"), "failed"), HasSubstr("cannot create table"));
+  EXPECT_EQ(tables(), "");
+  set_global("sql_mode", "''");  // the server now substitutes its engine silently
+  EXPECT_THAT(details(doctor("mysql/for_update"), "failed"), HasSubstr("with the InnoDB engine"));
+  EXPECT_EQ(cli::run(dir.path(), run_command("mysql/for_update", {})).status, 2);
   EXPECT_EQ(tables(), "");
 }
 

@@ -60,8 +60,8 @@ TEST(proxy, introspection_is_optional_and_an_untagged_connection_is_never_killed
     loop l{clock};
     run_to_end(l, run_without_introspection(l, *driver_behind(proxy)));
     EXPECT_THAT(proxy.received(),
-                AllOf(HasSubstr("MAX_EXECUTION_TIME("), HasSubstr("autocommit=0, sql_mode="),
-                      Not(HasSubstr("KILL"))));
+                AllOf(HasSubstr("MAX_EXECUTION_TIME("),
+                      HasSubstr("autocommit=0, sql_safe_updates="), Not(HasSubstr("KILL"))));
   }
 }
 

@@ -57,7 +57,7 @@ reached unusable(const endpoint& where, std::string_view doing, const answer& a)
 std::vector<std::string> passing_row(const std::string& table) {
   std::random_device entropy;
   const std::string name = fmt::format("'lockmark-fence-{:08x}{:08x}'", entropy(), entropy());
-  return {"BEGIN", fmt::format("INSERT IGNORE INTO {} (name) VALUES ({})", table, name),
+  return {start_transaction, fmt::format("INSERT IGNORE INTO {} (name) VALUES ({})", table, name),
           fmt::format("DELETE FROM {} WHERE name={}", table, name), "COMMIT"};
 }
 

@@ -17,16 +17,14 @@ struct assignment {
   std::string_view since{};
 };
 
+// The binary log stores some session variables with each statement, such as sql_mode, time_zone,
+// unique_checks and the client's character set. None of those may be set here.
 constexpr assignment common_assignments[] = {
     {"completion_type", "0"},
-    {"sql_mode", "'STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION'"},
     {"sql_safe_updates", "0"},
     {"sql_select_limit", "18446744073709551615"},
     {"sql_big_selects", "1"},
     {"sql_notes", "1"},
-    {"unique_checks", "1"},
-    {"character_set_client", "utf8mb4"},
-    {"character_set_connection", "utf8mb4"},
     {"character_set_results", "utf8mb4"},
     {"tx_read_only", "0", "M!100000"},
     {"transaction_read_only", "0", "!50720"},
@@ -47,7 +45,6 @@ constexpr assignment timeout_assignments[] = {
 
 std::vector<assignment> assignments_for(session_settings wanted) {
   std::vector<assignment> all(std::begin(common_assignments), std::end(common_assignments));
-  if (wanted.utc) all.push_back({"time_zone", "'+00:00'"});
   if (!wanted.override_timeouts) return all;
   for (const assignment& timeout : timeout_assignments) all.push_back(timeout);
   all.push_back({"innodb_lock_wait_timeout", wanted.transactional ? "100000000" : "50"});

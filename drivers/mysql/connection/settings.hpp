@@ -1,5 +1,5 @@
-// The session variables that the driver sets on each connection, so that no result depends on the
-// server's defaults or on init_connect.
+// The session variables that the driver sets on each connection, so that its statements work with
+// any server defaults and init_connect.
 //
 // The isolation level is left alone unless the job chooses one: every lock works at every level.
 #pragma once
@@ -11,8 +11,6 @@ namespace lockmark::mysql {
 struct session_settings {
   // Statements wait for row locks inside a transaction: no autocommit, and no lock wait timeout.
   bool transactional = false;
-  // False keeps the server's time zone, in which other clients of a shared table write timestamps.
-  bool utc = true;
   // False keeps the server's timeouts, so that they can be read.
   bool override_timeouts = true;
   std::string_view isolation{};  // as in layout; must outlive the connections

@@ -6,7 +6,7 @@ namespace lockmark::mysql {
 
 task<answer> query_in_transaction(connection& c, std::string sql, time_point deadline) {
   if (c.in_transaction()) co_return co_await c.query(std::move(sql), deadline);
-  answer begun = co_await c.query("BEGIN", deadline);
+  answer begun = co_await c.query(start_transaction, deadline);
   if (begun.unknown) co_return begun;
   answer reply = co_await c.query(std::move(sql), deadline);
   if (reply.unknown || !begun.done()) co_return reply;

@@ -11,6 +11,9 @@
 
 namespace lockmark::mysql {
 
+// With MariaDB's sql_mode=ORACLE, BEGIN starts a block of code instead.
+inline constexpr const char* start_transaction = "START TRANSACTION";
+
 // Runs the statement in the open transaction, or in a new one that is then rolled back.
 task<answer> query_in_transaction(connection& c, std::string sql, time_point deadline);
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "drivers/mysql/connection/route.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
 
 namespace lockmark::mysql {
 
@@ -41,7 +42,7 @@ class inspector {
 
   // Opens a transaction, so that a proxy sends the following queries to the server that gets the
   // writes; see write_path.hpp. For a short-lived inspector that reads no user tables.
-  task<void> stay_on_writer(time_point deadline) { co_await query("BEGIN", deadline); }
+  task<void> stay_on_writer(time_point deadline) { co_await query(start_transaction, deadline); }
 
   connection& link() { return link_; }
 

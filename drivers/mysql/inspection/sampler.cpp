@@ -43,7 +43,7 @@ task<reached> connect_and_begin(connection& c, const endpoint& where, time_point
   const session_settings settings;
   reached there = co_await start_session(c, where, settings, deadline);
   if (there.failed()) co_return there;
-  const answer begun = co_await c.query("BEGIN", deadline);
+  const answer begun = co_await c.query(start_transaction, deadline);
   if (begun.unknown) there.why = sentence(where, "begin a transaction", begun);
   co_return there;
 }

@@ -62,16 +62,15 @@ constexpr auto mariadb_overrides = std::to_array<session_override>({
     {"autocommit", "ON", autocommit_locks},
     {"innodb_lock_wait_timeout", "100000000", "mysql/for_update"},
     {"innodb_lock_wait_timeout", "50", autocommit_locks},
+    {"innodb_lock_wait_timeout", "the job's wait", "mysql/atomic_update mysql/no_lock"},
     {"lock_wait_timeout", "86400", "mysql/*"},
     {"wait_timeout", "at least 28800", "mysql/*"},
     {"max_statement_time max_execution_time", "0 or the job's wait", "mysql/*"},
     {"idle_*transaction_timeout", "0", "mysql/*"},
     {"completion_type", "NO_CHAIN", "mysql/*"},
-    {"sql_mode", "STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION", "mysql/*"},
     {"sql_safe_updates transaction_read_only innodb_snapshot_isolation", "OFF", "mysql/*"},
     {"max_join_size", "no limit", "mysql/*"},
     {"default_storage_engine", "InnoDB", "mysql/*"},
-    {"default_time_zone", "+00:00", "mysql/*"},
 });
 
 constexpr std::array mariadb_options{

@@ -229,7 +229,6 @@ lock_kind optimistic_update_time() {
                    .help = "the number of fractional-second digits in the timestamp. With 0, "
                            "updates within the same second can be lost",
                    .accepts = [](std::string_view v) { return is_one_of(v, "6 0"); }}},
-      // TIMESTAMP counts seconds since 1970, so no change of summer time repeats an hour.
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const std::string& precision = setup.options.at("precision");
         return make_optimistic(

@@ -57,8 +57,10 @@ task<void> shedlock_session::connect(time_point deadline) {
   if (!client_time_) co_return;
   const request first{.deadline = deadline};
   const time_point asked = loop_.now();
-  const outcome<answer> said = co_await ask(
-      first, "SELECT CAST(UNIX_TIMESTAMP(NOW(6))*1000000 AS UNSIGNED)", "read the server's clock");
+  // Local time is ambiguous for an hour when summer time ends.
+  const outcome<answer> said =
+      co_await ask(first, "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
+                   "read the server's clock");
   if (!said.done()) {
     throw no_server(fmt::format("{}: cannot read the server's clock",
                                 pool_.connector().current_server().shown()));

@@ -21,7 +21,7 @@ struct opening {
 };
 
 inline session_settings settings_for(const table& rows) {
-  return {.transactional = rows.uses().locks, .utc = !rows.shared(), .isolation = rows.isolation()};
+  return {.transactional = rows.uses().locks, .isolation = rows.isolation()};
 }
 
 class table_session : public session {
