@@ -23,7 +23,7 @@ lockmark_library(lm_mysql OPTIMIZE O2
     inspection/quotas.cpp admin.cpp locks/shedlock_sql.cpp locks/for_update.cpp
     locks/stock.cpp locks/get_lock.cpp
     locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp connection/write_path.cpp
-    inspection/group.cpp inspection/latency_causes.cpp
+    connection/wait_limits.cpp inspection/group.cpp inspection/latency_causes.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp

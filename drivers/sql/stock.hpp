@@ -42,7 +42,8 @@ struct stock_step {
   stock_statement what{};
   std::uint64_t value = 0;
   std::uint64_t condition = 0;
-  bool begins = false;  // a transaction
+  bool in_transaction = false;  // otherwise, the statement commits by itself
+  bool begins = false;          // that transaction
 
   bool is_update() const { return what >= stock_statement::write; }
   int parameters() const {

@@ -2,7 +2,8 @@
 // need no lock.
 //
 // `Session` is a backend's session with a pool_ and with this function, which returns the value
-// that was read or the number of changed rows. The server ends an update at the request's deadline.
+// that was read or the number of changed rows. The request's deadline ends an update's wait for its
+// row, but never a commit or a rollback.
 //
 //   task<outcome<std::uint64_t>> execute(connection&, request, stock_step)
 #pragma once
@@ -57,6 +58,7 @@ class guarded_rows final : public Session, public row_session {
 
   task<outcome<std::uint64_t>> run(request r, stock_step step) {
     auto& link = open_[r.client];
+    step.in_transaction = true;
     step.begins = link == nullptr;
     if (step.begins) {
       const auto lent = co_await this->pool_.borrow(r.client, r);

@@ -40,6 +40,7 @@ connection::~connection() {
 task<connect_failure> connection::connect(const endpoint& where, time_point deadline) {
   where_ = &where;
   tag_.clear();
+  row_wait_limit.reset();
   ++logins_;
   std::string host = where.address.empty() ? where.host : where.address;
   const resolved_host found = co_await resolve_host(loop_, std::move(host), deadline);

@@ -4,6 +4,7 @@
 // or decide the meaning of an error for a lock.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -75,6 +76,9 @@ class connection final : private socket_watch::listener {
   // End the connection: quit() politely, drop() at once, even during a statement. Neither waits.
   void quit();
   void drop();
+
+  // The session's innodb_lock_wait_timeout, if limit_row_waits() has set it since the login.
+  std::optional<std::chrono::seconds> row_wait_limit;
 
  private:
   enum class phase { idle, connecting, querying, fetching, finished };

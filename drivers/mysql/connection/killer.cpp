@@ -16,22 +16,7 @@ constexpr duration server_lag = std::chrono::milliseconds{25};
 // How often an overdue waiter checks whether the connection for KILL is free.
 constexpr duration turn_interval = std::chrono::milliseconds{10};
 
-// A limit of 0 would mean none.
-long limit_ms(duration limit) {
-  return std::max<long>(1, std::chrono::ceil<std::chrono::milliseconds>(limit).count());
-}
-
 }  // namespace
-
-std::string mariadb_time_limit(duration limit) {
-  const long ms = limit_ms(limit);
-  return fmt::format("/*M! SET STATEMENT max_statement_time={}.{:03} FOR */ ", ms / 1000,
-                     ms % 1000);
-}
-
-std::string mysql_time_limit(duration limit) {
-  return fmt::format("/*+ MAX_EXECUTION_TIME({}) */ ", limit_ms(limit));
-}
 
 killer::killer(loop& l, traffic& sent, std::string prefix)
     : loop_(l), link_(l, sent), prefix_(std::move(prefix)) {}

@@ -1,10 +1,10 @@
 // Statements that wait inside the server for a lock, ended at the caller's deadline.
 //
-// Each statement carries a time limit, so the server normally ends the wait. MySQL has no such
-// limit for an INSERT, and a proxy may remove it. If the reply is overdue, KILL QUERY is sent on a
-// separate connection, which is opened when first needed. A waiter keeps reading its own connection
-// while it queues for that one, and a late grant is kept, so giving up wastes none of the lock's
-// time.
+// The server normally ends the wait itself (wait_limits.hpp). But the limit of an INSERT counts
+// whole seconds, and a proxy may remove that of a SELECT. If the reply is overdue, KILL QUERY is
+// sent on a separate connection, which is opened when first needed. A waiter keeps reading its own
+// connection while it queues for that one, and a late grant is kept, so giving up wastes none of
+// the lock's time.
 //
 // A connection id alone proves nothing: a load balancer may send the KILL to another server, and a
 // restarted server reuses ids. So each waiting connection holds a user lock with a random name, its
@@ -19,10 +19,6 @@
 
 namespace lockmark::mysql {
 
-// Comments that limit the run time of a statement. Each server ignores the other's.
-std::string mariadb_time_limit(duration limit);  // goes before the statement
-std::string mysql_time_limit(duration limit);    // goes after SELECT
-
 class killer {
  public:
   killer(loop& l, traffic& sent, std::string prefix);
@@ -31,7 +27,8 @@ class killer {
   task<void> tag(connection& c, time_point deadline);
 
   // Sends a statement that should end by the deadline, and returns its reply. If there is none, the
-  // connection is closed and the answer is unknown.
+  // connection is closed and the answer is unknown. REQUIRES: the statement commits nothing,
+  // because a KILL would also end the commit's wait for a replica.
   task<answer> wait(connection& c, std::string sql, call_limits limits);
 
   void quit() { link_.quit(); }

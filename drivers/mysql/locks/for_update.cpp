@@ -11,17 +11,19 @@
 // In a job that writes, the SELECT also reads the stock, and an UPDATE precedes the COMMIT.
 //
 // InnoDB's own timeout is in whole seconds, so a time limit on the statement ends the wait instead
-// (killer.hpp). The transaction is then rolled back. A try uses NOWAIT instead, because the
+// (wait_limits.hpp). The transaction is then rolled back. A try uses NOWAIT instead, because the
 // shortest time limit can also end a statement that waits for nobody.
 //
 // With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction. At
-// REPEATABLE READ, that SELECT has locked a gap, and the inserts of two clients can deadlock.
+// REPEATABLE READ, that SELECT has locked a gap, and the inserts of two clients can deadlock. The
+// INSERT is logged, so it carries no time limit, and KILL QUERY ends its wait (killer.hpp).
 //
 // A broken connection loses its lock: the server rolls back when it notices. Reentrancy is counted
 // here, per session. Galera nodes do not share row locks.
 #include <fmt/core.h>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/wait_limits.hpp"
 #include "drivers/mysql/locks/bound_session.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"
@@ -67,7 +69,7 @@ class for_update_session final : public bound_session, public row_session {
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
   task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
   task<answer> lock_row(connection& c, request r);
-  task<answer> create_row(connection& c, request r);
+  task<answer> lock_or_create_row(connection& c, request r);
   task<outcome<grant>> roll_back(connection& c, request r, answer locked);
 
   const variant how_;
@@ -87,17 +89,17 @@ task<answer> for_update_session::lock_row(connection& c, request r) {
   if (left <= duration::zero()) {
     return c.query("SELECT " + row + " /*M!100300 NOWAIT */ /*!80001 NOWAIT */", reply_by(r));
   }
-  return killer_.wait(c, mariadb_time_limit(left) + "SELECT " + mysql_time_limit(left) + row, r);
+  return killer_.wait(c, limited_select(left, row), r);
 }
 
 // Locks the new row again, so that the result has the same form as that of an existing one.
-task<answer> for_update_session::create_row(connection& c, request r) {
-  const duration left = r.deadline - loop_.now();
-  const std::string limit = left > duration::zero()
-                                ? mariadb_time_limit(left)
-                                : "/*M!100300 SET STATEMENT innodb_lock_wait_timeout=0 FOR */ ";
+task<answer> for_update_session::lock_or_create_row(connection& c, request r) {
+  // The limit stays in the session, so it has to suit the SELECT as well as the INSERT.
+  answer a = co_await limit_row_waits(c, r.deadline - loop_.now(), reply_by(r));
+  if (a.done()) a = co_await lock_row(c, r);
+  if (!a.done() || !a.empty()) co_return a;
   std::string sql =
-      fmt::format("{}INSERT INTO {} (name) VALUES ({})", limit, rows_.name(), rows_.key(r.key));
+      fmt::format("INSERT INTO {} (name) VALUES ({})", rows_.name(), rows_.key(r.key));
   answer inserted = co_await killer_.wait(c, std::move(sql), r);
   // A rollback after a lost race would drop the attempt's earlier keys.
   const bool exists = inserted.done() || (r.joins && inserted.error == error_number::duplicate_key);
@@ -107,8 +109,8 @@ task<answer> for_update_session::create_row(connection& c, request r) {
 
 task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned depth) {
   if (depth > 0) co_return grant{};
-  answer a = co_await lock_row(c, r);
-  if (how_.creates_rows && a.done() && a.empty()) a = co_await create_row(c, r);
+  task<answer> locking = how_.creates_rows ? lock_or_create_row(c, r) : lock_row(c, r);
+  answer a = co_await std::move(locking);
   if (a.unknown) co_return in_doubt(a);
   const bool skipped = how_.wait == patience::skip_locked && a.empty();
   if (!a.done() || skipped) co_return co_await roll_back(c, r, std::move(a));

@@ -16,6 +16,7 @@
 #include <chrono>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/wait_limits.hpp"
 #include "drivers/mysql/locks/bound_session.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"

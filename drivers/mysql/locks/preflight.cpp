@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "drivers/mysql/connection/wait_limits.hpp"
 #include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/quotas.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
@@ -90,6 +91,7 @@ struct run_check {
   void look_at_balancer(std::size_t servers);
   void look_at_descriptors();
   void look_at_isolation();
+  void look_at_wait();
   void look_at_other_servers();
 };
 
@@ -192,6 +194,17 @@ void run_check::look_at_isolation() {
   }
 }
 
+void run_check::look_at_wait() {
+  std::chrono::seconds limit = row_wait_limit(load.wait);
+  const bool is_mysql = said.contains("max_execution_time");
+  if (is_mysql) limit = std::max(limit, shortest_mysql_row_wait);
+  if (!about.waits_in_write || limit <= load.wait) return;
+  remark(fmt::format(
+      "{}: the server limits an UPDATE's wait for its row in whole seconds, so it uses {} s "
+      "instead of the job's wait. An UPDATE that succeeds after the wait counts as a late grant",
+      at.shown(), limit.count()));
+}
+
 void run_check::look_at_other_servers() {
   if (way.all_write() && about.one_server) {
     remark(
@@ -285,6 +298,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
   server.link().quit();
   now.look_at_descriptors();
   now.look_at_isolation();
+  now.look_at_wait();
   now.look_at_other_servers();
   if (about.one_server && !now.said.empty()) {
     inspector like_a_client{l, way, settings_for(rows)};

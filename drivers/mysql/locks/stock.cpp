@@ -1,7 +1,7 @@
 // The stock table on MySQL and MariaDB. See drivers/sql/stock_sessions.hpp.
 #include "drivers/mysql/backend.hpp"
 #include "drivers/mysql/connection/errors.hpp"
-#include "drivers/mysql/connection/killer.hpp"
+#include "drivers/mysql/connection/wait_limits.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/sql/stock_sessions.hpp"
 
@@ -11,16 +11,7 @@ namespace {
 class stock_session : public table_session {
  public:
   using connection_type = connection;
-
-  explicit stock_session(const opening& o)
-      : table_session(o), killer_(o.l, pool_.counters(), o.rows.prefix()) {
-    pool_.connector().tag_with(killer_);
-  }
-
-  task<void> close() override {
-    killer_.quit();
-    return table_session::close();
-  }
+  using table_session::table_session;
 
  protected:
   // Sessions with transactions have autocommit off, so they need no BEGIN.
@@ -29,7 +20,7 @@ class stock_session : public table_session {
         sql::text_of(step.what, rows_.name(), rows_.key(r.key), step.value, step.condition);
     answer a;
     if (step.is_update()) {
-      a = co_await killer_.wait(c, mariadb_time_limit(r.deadline - loop_.now()) + text, r);
+      a = co_await write_with_row_wait(loop_, c, std::move(text), r);
     } else {
       a = co_await c.query(std::move(text), reply_by(r));
     }
@@ -38,24 +29,23 @@ class stock_session : public table_session {
     expect_row(a);
     co_return a.at(0, 1).number(0);
   }
-
- private:
-  killer killer_;
 };
 
 std::unique_ptr<driver> stock_driver(const driver_setup& setup, bool has_transactions,
-                                     table_driver::maker make) {
+                                     concerns about, table_driver::maker make) {
   return std::make_unique<table_driver>(
       setup,
       with_stock(setup,
                  {.suffix = sql::stock_suffix, .columns = "", .uses = {.locks = has_transactions}}),
-      concerns{.control_connections = true}, std::move(make));
+      about, std::move(make));
 }
 
 std::unique_ptr<driver> make_lockless(const driver_setup& setup, sql::stock_statement update) {
-  return stock_driver(setup, false, [update, stock = setup.stock.value_or(0)](const opening& o) {
-    return std::make_unique<sql::lockless_rows<stock_session>>(o, update, stock);
-  });
+  const concerns about{.waits_in_write = update == sql::stock_statement::sell};
+  return stock_driver(
+      setup, false, about, [update, stock = setup.stock.value_or(0)](const opening& o) {
+        return std::make_unique<sql::lockless_rows<stock_session>>(o, update, stock);
+      });
 }
 
 }  // namespace
@@ -68,7 +58,7 @@ layout with_stock(const driver_setup& setup, layout how) {
 }
 
 std::unique_ptr<driver> make_resource(const driver_setup& setup) {
-  return stock_driver(setup, true, [](const opening& o) {
+  return stock_driver(setup, true, {}, [](const opening& o) {
     return std::make_unique<sql::guarded_rows<stock_session>>(o);
   });
 }

@@ -22,6 +22,7 @@ struct concerns {
   bool one_server = false;           // it excludes only clients of one and the same server
   bool user_locks = false;           // it calls GET_LOCK in a plain SELECT
   bool control_connections = false;  // one more per instance, which ends waits
+  bool waits_in_write = false;       // its acquire commits, so its wait counts whole seconds
 };
 
 class table_driver : public driver {

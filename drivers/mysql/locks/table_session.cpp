@@ -81,8 +81,7 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
 
 outcome<nothing> table_session::failed_write(connection& c, const answer& failed) const {
   if (failed.unknown) return in_doubt(failed);
-  if (failed.error == error_number::statement_timeout || failed.error == error_number::interrupted)
-    return refusal::deadline;
+  if (failed.error == error_number::lock_wait_timeout) return refusal::deadline;
   if (is_conflict(failed)) return refusal::conflict;
   if (is_permanent(failed.error)) throw no_server(sentence(c.where(), "update the stock", failed));
   if (is_for_another_server(failed.error)) c.drop();
