@@ -14,6 +14,7 @@ std::vector<const statement*> bound_lock::prepared() const {
   if (!in_transaction) return {&lock, &unlock};
   std::vector<const statement*> all{&begin, &lock, &insert, &update, &commit, &rollback};
   std::erase_if(all, [](const statement* s) { return s->sql.empty(); });
+  if (!update.sql.empty()) all.push_back(&lift_limit);
   return all;
 }
 
@@ -81,27 +82,24 @@ task<outcome<grant>> bound_session::clear_up(connection& c, request r, outcome<g
 // The shortest statement_timeout can also end a statement that waits for nobody. A try therefore
 // uses lock_timeout, so that it always gets a free lock.
 //
-// A short limit must not cancel the holder's UPDATE or COMMIT either. It is lifted as part of the
-// acquire, because it can cancel even the SET that lifts it.
+// A limit that is local to the acquire takes two more statements, which lowers the TPS. So a limit
+// stays in the session if it is at least the time allowed for a reply: a COMMIT or ROLLBACK that it
+// could cancel is overdue already. The holder's UPDATE may take longer, and runs without a limit.
 void bound_session::send(connection& c, request r, const statement& what, bool begins,
                          bool is_try) const {
-  static const statement shortest_wait{"", "SET LOCAL lock_timeout = 1"};
-  static const statement no_lock_timeout{"", "SET LOCAL lock_timeout = 0"};
-  static const statement no_statement_timeout{"", "SET LOCAL statement_timeout = 0"};
   const std::string value = lock_.value_of(r.key);
   const step main = execution(what, value);
   const statement* const begin = begins ? &lock_.begin : nullptr;
   if (!lock_.waits) return send_limited(c, r, main, begin, "");
   if (!lock_.limits_statement) return send_limited(c, r, main, begin, "lock_timeout");
-  const bool writes = !lock_.update.sql.empty();
-  // An earlier statement of this transaction may have lifted the limit.
-  if (is_try || (writes && !begins)) c.wait_limit_ms = 0;
-  if (is_try) {
-    return c.send({step{begin}, execution(no_statement_timeout), execution(shortest_wait), main,
-                   step{writes ? &no_lock_timeout : nullptr}});
+  if (is_try) return send_limited_locally(c, r, main, begin, "lock_timeout");
+  const duration reply_time = std::max(r.command_timeout, call_limits::default_reply_time);
+  if (std::chrono::milliseconds{timeout_ms(r)} < reply_time) {
+    return send_limited_locally(c, r, main, begin, "statement_timeout");
   }
-  const bool lifts = writes && r.deadline - loop_.now() < r.command_timeout / 2;
-  send_limited(c, r, main, begin, "statement_timeout", lifts ? &no_statement_timeout : nullptr);
+  const bool writes = !lock_.update.sql.empty();
+  if (writes && !begins) c.wait_limit_ms = 0;  // an earlier key's acquire has lifted it
+  send_limited(c, r, main, begin, "statement_timeout", writes ? &lock_.lift_limit : nullptr);
 }
 
 task<outcome<std::uint64_t>> bound_session::read(const request& r) {
@@ -173,14 +171,7 @@ task<outcome<nothing>> bound_session::release(request r) {
   if (!is_last && lock_.in_transaction) co_return nothing{};
   send_unlock(c, r, lock_.commit);
   co_await c.ended(reply_by(r));
-  answer a = c.answered();
-  if (lock_.in_transaction && lock_.update.sql.empty() && !a.unknown &&
-      a.sqlstate == state::query_canceled) {
-    // A very short statement_timeout can cancel COMMIT too. A rollback frees the lock just as well.
-    c.wait_limit_ms = 0;
-    a = co_await c.query("ROLLBACK", reply_by(r));
-  }
-  const outcome<nothing> end = judge_release(c, a);
+  const outcome<nothing> end = judge_release(c, c.answered());
   if (is_last) pool_.give_back(r.client, c);
   if (!end.done()) members_[r.client].lost = true;
   co_return end;

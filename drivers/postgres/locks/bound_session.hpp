@@ -28,6 +28,7 @@ struct bound_lock {
   statement begin{"begin", "BEGIN"};
   statement commit{"commit", "COMMIT"};
   statement rollback{"rollback", "ROLLBACK"};
+  statement lift_limit{"lift_limit", "SET LOCAL statement_timeout = 0"};
 
   // Those that its sessions need.
   std::vector<const statement*> prepared() const;

@@ -1,5 +1,7 @@
 #include "drivers/postgres/locks/lock_session.hpp"
 
+#include <fmt/core.h>
+
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/connection/tables.hpp"
 
@@ -72,21 +74,31 @@ task<outcome<nothing>> lock_session::change(request r, step s, std::string_view 
   co_return nothing{};
 }
 
+std::int64_t lock_session::timeout_ms(const request& r) const {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(r.deadline - loop_.now());
+  return std::clamp<std::int64_t>(left.count(), 1, INT32_MAX);
+}
+
 // The timeout is set in the same round trip, unless it is right already.
 void lock_session::send_limited(connection& c, const request& r, const step& main,
                                 const statement* begin, std::string_view timeout,
                                 const statement* then) const {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(r.deadline - loop_.now());
-  const auto needed = std::clamp<std::int64_t>(left.count(), 1, INT32_MAX);
+  const std::int64_t needed = timeout_ms(r);
   const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
   if (timeout.empty() || is_set) {
     const bool is_alone = begin == nullptr && then == nullptr;
     return is_alone ? c.send(main) : c.send({step{begin}, main, step{then}});
   }
   const statement set_limit{"", set_statement(c, timeout, std::to_string(needed))};
-  const step limit = execution(set_limit);
   c.wait_limit_ms = c.is_pooled() ? 0 : needed;  // behind a pooler, it ends with the transaction
-  c.send({step{begin}, limit, main, step{then}});
+  c.send({step{begin}, execution(set_limit), main, step{then}});
+}
+
+void lock_session::send_limited_locally(connection& c, const request& r, const step& main,
+                                        const statement* begin, std::string_view timeout) const {
+  const statement set_limit{"", fmt::format("SET LOCAL {} = {}", timeout, timeout_ms(r))};
+  const statement lift_limit{"", fmt::format("SET LOCAL {} = 0", timeout)};
+  c.send({step{begin}, execution(set_limit), main, execution(lift_limit)});
 }
 
 outcome<nothing> lock_session::failed_write(connection& c, const answer& failed) const {

@@ -50,8 +50,20 @@ class lock_session : public session {
 
   // Sends a step, after `begin` unless that is null. Unless `timeout` is empty, that setting makes
   // the server end the step at the request's deadline. `then`, if given, is a SET that follows it.
+  //
+  // The setting stays for later statements. It cannot end the commit of a step outside a
+  // transaction, because the server stops the timer before it reads the Sync message that commits.
   void send_limited(connection& c, const request& r, const step& main, const statement* begin,
                     std::string_view timeout, const statement* then = nullptr) const;
+
+  // The same inside a transaction, with a timeout that applies to this step alone. It is lifted in
+  // the same round trip, or undone by the step's failure, so it never cancels the holder's UPDATE,
+  // COMMIT or ROLLBACK.
+  void send_limited_locally(connection& c, const request& r, const step& main,
+                            const statement* begin, std::string_view timeout) const;
+
+  // The timeout that ends a wait at the request's deadline. At least 1, because 0 means none.
+  std::int64_t timeout_ms(const request& r) const;
 
   // The outcome of a statement on the stock. Throws no_server as ask() does.
   outcome<nothing> failed_write(connection& c, const answer& failed) const;

@@ -63,13 +63,13 @@ TEST_F(server, a_slow_try_gets_a_free_row) {
   play(try_with_slow_inserts);
 }
 
-task<void> write_slowly_after_short_waits(server& s) {
+task<void> write_slowly(server& s, duration command_timeout) {
   const std::string rows = table(s.run, {.suffix = "for_update", .columns = ""}).name();
-  co_await s.look("ALTER TABLE " + rows + " ADD CHECK (sold = 0 OR pg_sleep(0.7)::text = '')");
+  co_await s.look("ALTER TABLE " + rows + " ADD CHECK (sold = 0 OR pg_sleep(1.2)::text = '')");
   const auto a = co_await s.open(2);
-  const auto briefly = [&s](std::uint32_t key, std::uint32_t client, bool joins = false) {
-    request r = s.ask(key, 500ms, client);
-    r.command_timeout = 10s;
+  const auto briefly = [&](std::uint32_t key, std::uint32_t client, bool joins = false) {
+    request r = s.ask(key, 1s, client);
+    r.command_timeout = command_timeout;
     r.joins = joins;
     return r;
   };
@@ -88,12 +88,15 @@ task<void> write_slowly_after_short_waits(server& s) {
   co_await a->close();
 }
 
-TEST_F(server, a_short_wait_limits_every_key_but_not_the_write) {
+TEST_F(server, a_wait_limits_every_key_but_not_the_write) {
   const lock_kind kind = for_update();
   driver_setup setup{.target = target(), .run_names = run, .options = {}, .stock = 0};
   for (const lock_option& o : kind.options) setup.options.emplace(o.name, o.preset);
   locks = kind.make(setup);
-  play(write_slowly_after_short_waits);
+  // The limit is local to the acquire with the first, and stays in the session with the second.
+  for (const duration command_timeout : {10s, 0s}) {
+    play([command_timeout](server& s) { return write_slowly(s, command_timeout); });
+  }
 }
 
 // The sweeper takes the row from a slow holder, whose release is refused then.

@@ -31,9 +31,12 @@ class stock_session : public lock_session {
     step main = execution(stock_.statements.at(static_cast<std::size_t>(next.what)), name, value,
                           condition);
     main.count = next.parameters();
-    if (next.what == sql::stock_statement::rollback) c.wait_limit_ms = 0;
-    send_limited(c, r, main, next.begins ? &stock_.statements.back() : nullptr,
-                 next.is_update() ? "statement_timeout" : "");
+    const statement* const begin = next.begins ? &stock_.statements.back() : nullptr;
+    if (next.is_update() && next.in_transaction) {
+      send_limited_locally(c, r, main, begin, "statement_timeout");
+    } else {
+      send_limited(c, r, main, begin, next.is_update() ? "statement_timeout" : "");
+    }
     co_await c.ended(reply_by(r));
     const answer a = c.answered();
     if (!a.done()) co_return failed_write(c, a).without_value<std::uint64_t>();
