@@ -21,6 +21,7 @@ auth_type = trust
 auth_file = {folder}/users
 pool_mode = {mode}
 default_pool_size = {size}
+{more}
 """
 PGPOOL = """\
 backend_clustering_mode = 'streaming_replication'
@@ -41,10 +42,12 @@ sr_check_password = '{password}'
 backend_hostname0 = '127.0.0.1'
 backend_port0 = {primary}
 backend_weight0 = {primary_weight}
-backend_hostname1 = '127.0.0.1'
-backend_port1 = {standby}
-backend_weight1 = 1
 {more}
+"""
+PGPOOL_STANDBY = """
+backend_hostname1 = '127.0.0.1'
+backend_port1 = {port}
+backend_weight1 = 1
 """
 
 
@@ -62,13 +65,14 @@ def running(command, folder, port, stop):
 
 
 @contextlib.contextmanager
-def pgbouncer(url, hosts, server_port, mode, size):
+def pgbouncer(url, hosts, server_port, mode, size, more=""):
     with tempfile.TemporaryDirectory(prefix="lm-") as name:
         folder, port = Path(name), free_port()
         folder.chmod(0o755)
         (folder / "users").write_text(f'"lockmark" "{urlsplit(url).password}"\n')
         (folder / "pgbouncer.ini").write_text(PGBOUNCER.format(
-            hosts=hosts, server_port=server_port, port=port, folder=folder, mode=mode, size=size))
+            hosts=hosts, server_port=server_port, port=port, folder=folder, mode=mode, size=size,
+            more=more))
         user = ["--user=postgres"] if os.geteuid() == 0 else []
         command = ["/usr/sbin/pgbouncer", *user, folder / "pgbouncer.ini"]
         with running(command, folder, port, signal.SIGKILL):
@@ -79,10 +83,11 @@ def pgbouncer(url, hosts, server_port, mode, size):
 def pgpool(servers, primary_weight=1, more=""):
     with tempfile.TemporaryDirectory(prefix="lm-") as name:
         folder, port, password = Path(name), free_port(), urlsplit(servers.url).password
+        if "postgres-2" in servers.ports:
+            more += PGPOOL_STANDBY.format(port=servers.ports["postgres-2"])
         (folder / "pgpool.conf").write_text(PGPOOL.format(
             port=port, pcp_port=free_port(), folder=folder, password=password, more=more,
-            primary=servers.port, standby=servers.ports["postgres-2"],
-            primary_weight=primary_weight))
+            primary=servers.port, primary_weight=primary_weight))
         (folder / "pool_passwd").write_text(f"lockmark:TEXT{password}\n")
         (folder / "pcp.conf").touch()
         command = ["/usr/sbin/pgpool", "-n", "-f", folder / "pgpool.conf", "-F",

@@ -1,0 +1,61 @@
+"""A pooler's next client gets no setting of lockmark's, even if the pooler resets nothing."""
+from administration import output_of, sql
+from postgres_proxies import pgbouncer, pgpool
+from support import Case, Servers, main
+
+# Defaults that lockmark's sessions override.
+SERVER = "?statement_timeout=30s&idle_in_transaction_session_timeout=30s"
+SESSION_STATE = (
+    "/*NO LOAD BALANCE*/ SELECT pg_backend_pid(), concat_ws(',', "
+    "(SELECT string_agg(name || '=' || setting, ',') FROM pg_settings "
+    "WHERE source = 'session' AND name <> 'application_name'), "
+    "(SELECT string_agg(name, ',') FROM pg_prepared_statements))")
+AUTOCOMMIT = ("atomic_update", "optimistic_version")
+# The last two guard rows on the same target.
+ALL = (*AUTOCOMMIT, "for_update", "advisory_xact", "lease_row")
+
+
+class Poolers(Case):
+    def next_clients(self, url, locks, count):
+        """Runs each lock, and returns the server processes that later clients got."""
+        served_by = set()
+        for lock in locks:
+            with self.subTest(lock):
+                done = self.call("run", "stock", "--on", url, "--lock", f"postgres/{lock}",
+                                 "--clients", "2", "--wait", "20ms", "--duration", "200ms",
+                                 "--set", "warmup=0s", "--set", "floor=0s",
+                                 "--set", "stop.samples=20", "--set", "command_timeout=20s")
+                self.assertNotEqual(done.returncode, 2, done.text)
+                for _ in range(count):
+                    pid, state = output_of("psql", "-XAtq", url, "-c", SESSION_STATE).split("|")
+                    self.assertEqual(state, "")
+                    served_by.add(pid)
+        return served_by
+
+
+class Quick(Poolers):
+    def test_pgbouncer(self):
+        size = 16
+        for mode, locks in (("session", ("for_update",)), ("transaction", ALL),
+                            ("statement", AUTOCOMMIT[:1])):
+            with (self.subTest(mode), Servers("postgres" + SERVER) as servers,
+                  pgbouncer(servers.url, "127.0.0.1", servers.port, mode, size,
+                            "server_reset_query =\nserver_round_robin = 1") as url):
+                served_by = self.next_clients(url, locks, size)
+                pooled = sql(servers, "postgres",
+                             "SELECT pid FROM pg_stat_activity WHERE usename = 'lockmark'").split()
+                self.assertLessEqual(set(pooled), served_by)
+
+
+class Extended(Poolers):
+    def test_pgpool(self):
+        # Without a standby, lockmark cannot tell Pgpool-II from a direct connection. Pgpool-II then
+        # keeps its sessions from other clients, because their application_name differs.
+        for topology in ("postgres-replicated", "postgres"):
+            with (self.subTest(topology), Servers(topology + SERVER) as servers,
+                  pgpool(servers, more="reset_query_list = 'ABORT'") as url):
+                self.next_clients(url, ("atomic_update", "for_update"), 24)
+
+
+if __name__ == "__main__":
+    main()
