@@ -10,21 +10,25 @@ SESSION_STATE = (
     "(SELECT string_agg(name || '=' || setting, ',') FROM pg_settings "
     "WHERE source = 'session' AND name <> 'application_name'), "
     "(SELECT string_agg(name, ',') FROM pg_prepared_statements))")
-AUTOCOMMIT = ("atomic_update", "optimistic_version")
 # The last two guard rows on the same target.
-ALL = (*AUTOCOMMIT, "for_update", "advisory_xact", "lease_row")
+LOCKS = ("atomic_update", "optimistic_version", "for_update", "advisory_xact", "lease_row")
+NO_PGPOOL_RESET = "reset_query_list = 'ABORT'"
+PGPOOL_CHILDREN = 24
 
 
 class Poolers(Case):
+    def run_stock(self, url, lock):
+        return self.call("run", "stock", "--on", url, "--lock", f"postgres/{lock}",
+                         "--clients", "2", "--wait", "20ms", "--duration", "200ms",
+                         "--set", "warmup=0s", "--set", "floor=0s", "--set", "stop.samples=20",
+                         "--set", "command_timeout=20s")
+
     def next_clients(self, url, locks, count):
         """Runs each lock, and returns the server processes that later clients got."""
         served_by = set()
         for lock in locks:
             with self.subTest(lock):
-                done = self.call("run", "stock", "--on", url, "--lock", f"postgres/{lock}",
-                                 "--clients", "2", "--wait", "20ms", "--duration", "200ms",
-                                 "--set", "warmup=0s", "--set", "floor=0s",
-                                 "--set", "stop.samples=20", "--set", "command_timeout=20s")
+                done = self.run_stock(url, lock)
                 self.assertNotEqual(done.returncode, 2, done.text)
                 for _ in range(count):
                     pid, state = output_of("psql", "-XAtq", url, "-c", SESSION_STATE).split("|")
@@ -36,8 +40,8 @@ class Poolers(Case):
 class Quick(Poolers):
     def test_pgbouncer(self):
         size = 16
-        for mode, locks in (("session", ("for_update",)), ("transaction", ALL),
-                            ("statement", AUTOCOMMIT[:1])):
+        for mode, locks in (("session", ("for_update",)), ("transaction", LOCKS),
+                            ("statement", ("atomic_update",))):
             with (self.subTest(mode), Servers("postgres" + SERVER) as servers,
                   pgbouncer(servers.url, "127.0.0.1", servers.port, mode, size,
                             "server_reset_query =\nserver_round_robin = 1") as url):
@@ -48,13 +52,18 @@ class Quick(Poolers):
 
 
 class Extended(Poolers):
-    def test_pgpool(self):
-        # Without a standby, lockmark cannot tell Pgpool-II from a direct connection. Pgpool-II then
-        # keeps its sessions from other clients, because their application_name differs.
-        for topology in ("postgres-replicated", "postgres"):
-            with (self.subTest(topology), Servers(topology + SERVER) as servers,
-                  pgpool(servers, more="reset_query_list = 'ABORT'") as url):
-                self.next_clients(url, ("atomic_update", "for_update"), 24)
+    def test_pgpool_with_a_standby(self):
+        with (Servers("postgres-replicated" + SERVER) as servers,
+              pgpool(servers, more=NO_PGPOOL_RESET) as url):
+            self.next_clients(url, ("atomic_update", "for_update"), PGPOOL_CHILDREN)
+
+    def test_pgpool_without_a_standby(self):
+        """It looks like a direct connection, but lends a session only to the same application."""
+        with Servers("postgres" + SERVER) as servers, pgpool(servers, more=NO_PGPOOL_RESET) as url:
+            self.next_clients(url, ("atomic_update",), PGPOOL_CHILDREN)
+            runs = (self.run_stock(url, "for_update") for _ in range(PGPOOL_CHILDREN))
+            refused = next(done for done in runs if done.returncode == 2)
+            self.assertIn("add DISCARD ALL to reset_query_list", refused.text)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,10 @@ task<reached> connector::connect(loop& l, connection& link, time_point deadline,
   login.why = sentence(link.where(), "begin a session", reply);
   if (reply.sqlstate == "42P01") {
     login.why += "; the run's table was dropped, or this address leads to several servers";
+  } else if (reply.sqlstate == "42P05") {
+    login.why +=
+        "; a pooler reuses sessions without resetting them. In Pgpool-II, add DISCARD ALL to "
+        "reset_query_list";
   }
   login.for_good = is_permanent(reply.sqlstate);
   link.drop();
