@@ -38,10 +38,13 @@ task<void> killer::tag(connection& c, time_point deadline) {
   }
 }
 
-task<answer> killer::wait(connection& c, std::string sql, call_limits limits) {
+task<answer> killer::wait(connection& c, std::string sql, call_limits limits, server_limit ends) {
   const time_point sent = loop_.now();
   time_point limit = limits.blocking_reply_by(sent);
-  const time_point overdue = std::max(sent, limits.wait_until()) + 2 * round_trip_ + server_lag;
+  // A try gets the same time, so that a KILL does not end a statement that waits for nobody.
+  const bool awaits_server = ends == server_limit::at_deadline || limits.wait_until() <= sent;
+  const time_point overdue = std::max(sent, limits.wait_until()) + 2 * round_trip_ +
+                             (awaits_server ? server_lag : duration::zero());
   c.send(std::move(sql));
   bool has_reply = co_await c.answered(std::min(overdue, limit));
   while (!has_reply && busy_ && !limits.is_exhausted(loop_.now())) {

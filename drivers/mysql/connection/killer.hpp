@@ -12,12 +12,16 @@
 // fails, and on connections without a tag, only the time limit remains.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "drivers/call_limits.hpp"
 #include "drivers/mysql/connection/connection.hpp"
 
 namespace lockmark::mysql {
+
+// Whether the server is expected to end a statement's wait at the deadline.
+enum class server_limit : std::uint8_t { at_deadline, later };
 
 class killer {
  public:
@@ -29,7 +33,8 @@ class killer {
   // Sends a statement that should end by the deadline, and returns its reply. If there is none, the
   // connection is closed and the answer is unknown. REQUIRES: the statement commits nothing,
   // because a KILL would also end the commit's wait for a replica.
-  task<answer> wait(connection& c, std::string sql, call_limits limits);
+  task<answer> wait(connection& c, std::string sql, call_limits limits,
+                    server_limit ends = server_limit::at_deadline);
 
   void quit() { link_.quit(); }
 

@@ -100,7 +100,7 @@ task<answer> for_update_session::lock_or_create_row(connection& c, request r) {
   if (!a.done() || !a.empty()) co_return a;
   std::string sql =
       fmt::format("INSERT INTO {} (name) VALUES ({})", rows_.name(), rows_.key(r.key));
-  answer inserted = co_await killer_.wait(c, std::move(sql), r);
+  answer inserted = co_await killer_.wait(c, std::move(sql), r, server_limit::later);
   // A rollback after a lost race would drop the attempt's earlier keys.
   const bool exists = inserted.done() || (r.joins && inserted.error == error_number::duplicate_key);
   if (!exists) co_return inserted;

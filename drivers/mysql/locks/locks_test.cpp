@@ -49,6 +49,36 @@ TEST_F(other_lock, a_slow_try_gets_a_free_row) {
   play(try_among_many_rows);
 }
 
+task<void> insert_into_a_locked_gap(server& s) {
+  const auto a = co_await s.open(1);
+  co_await s.look("START TRANSACTION");
+  co_await s.look("SELECT 1 FROM lockmark_" + s.run.run + "_for_update FOR UPDATE");
+  const std::string kills = "SHOW GLOBAL STATUS LIKE 'Com_kill'";
+  const answer before = co_await must(s.admin, "count", kills, s.in(enough));
+  std::uint64_t killed = 0;
+  for (int n = 0; n < 10 && killed == 0; ++n) {  // on a starved host, the server's 1 s may be first
+    const request waiting = s.ask(0, 100ms);
+    const auto timed_out = co_await a->acquire(waiting);
+    EXPECT_TRUE(timed_out.refused(refusal::deadline));
+    EXPECT_GE(s.l.now(), waiting.deadline - 1ms);
+    const answer after = co_await must(s.admin, "count", kills, s.in(enough));
+    killed = after.at(0, 2).number(1) - before.at(0, 2).number(1);
+  }
+  EXPECT_EQ(killed, 1U);
+  const auto tried = co_await a->acquire(s.ask(0, 0s));
+  EXPECT_TRUE(tried.refused(refusal::deadline));
+  co_await s.look("ROLLBACK");
+  const auto got = co_await a->acquire(s.ask(0, enough));
+  EXPECT_TRUE(got.done());
+  EXPECT_EQ(a->sent().reconnects, 0U);
+  co_await a->close();
+}
+
+TEST_F(other_lock, a_kill_ends_the_wait_of_an_insert) {
+  use("mysql/for_update", {{"rows", "on_demand"}});
+  play(insert_into_a_locked_gap);
+}
+
 // Two commits within the second of a third: true if the last of them was not refused.
 task<bool> overwrite(server& s, session& a, session& b) {
   // The rest of a second, in which no row's time changes.
