@@ -14,7 +14,8 @@ HERE = Path(__file__).resolve().parent
 RELEASES = {file.parent.name: json.loads(file.read_text())
             for file in sorted(HERE.glob("releases/*/interface.json"))}
 # The keys below these paths are data: they depend on the server, the build or the run's timing.
-DATA_KEYS = re.compile(r"/cost_per_acquire/server\w*/(cmd|cpu_us|fsync_us)\.|/libraries/|/marks/")
+DATA_KEYS = re.compile(
+    r"/cost_per_acquire/server\w*/(cmd|cpu_us|fsync_us|lock_calls)\.|/libraries/|/marks/")
 
 
 def has_field(current, field):
