@@ -65,7 +65,10 @@ class SameNumbers(TableTest):
         for row, other in zip(rows, json.loads(self.read("table.json")), strict=True):
             other.update({f"{name}_ns": value for name, value in other["acquire_ns"].items()})
             for name in ("lock", "tps", "samples", "success_rate", "fairness", "p50_ns", "p99_ns"):
-                self.assertEqual(row[name], "" if other[name] is None else str(other[name]))
+                if isinstance(other[name], float):  # one double can have several spellings
+                    self.assertEqual(float(row[name]), other[name])
+                else:
+                    self.assertEqual(row[name], "" if other[name] is None else str(other[name]))
         return shown, rows
 
     def check(self, cell, rows, name, **wanted):
