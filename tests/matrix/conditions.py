@@ -145,6 +145,17 @@ def may_starve(job):
     return job["lock"] == "mysql/for_update" and job.get("options") == {"rows": "on_demand"}
 
 
+def with_deadlines_apart(job):
+    """The job with the same overload, but five times the time between two waiters' deadlines.
+
+    etcd's queue grants nothing while a hand-off takes longer than that time, because each waiter
+    gives up before its grant arrives. A hand-off includes a log sync, so it depends on the host.
+    """
+    if not job["lock"].startswith("etcd/") or job["wait"] != LOADS["overload"][1]:
+        return job
+    return job | {key: f"{5 * int(job[key].removesuffix('ms'))}ms" for key in ("wait", "hold")}
+
+
 def all_pairs(cases, random):
     """Greedily chooses cases until each possible pair of values occurs in one of them."""
     cases = random.sample(cases, min(len(cases), 40_000))  # even the rarest pair is among these

@@ -125,7 +125,7 @@ class Matrix(support.Case):
             problems = list(problems_of(job, run, rows))
             if len(problems) == 1 and lacks_grants(job, run, rows):
                 longer = {"duration": f"{round(5 * run['run']['window_s'])}s"}
-                job = job | {"stop": longer}
+                job = conditions.with_deadlines_apart(job) | {"stop": longer}
                 if stages := job["load"].get("stages"):
                     job["load"] = job["load"] | {"stages": [stages[0], stages[1] | longer]}
             elif not problems or not run["marks"]:
