@@ -60,7 +60,8 @@ class WaitTimeout(Case):
 
     def time_out_behind_a_locked_row(self, topology, name):
         with Servers(topology) as servers:
-            with self.load(servers.url, "mysql/atomic_update", "--wait", "200ms") as run:
+            with self.load(servers.url, "mysql/atomic_update", "--wait", "200ms",
+                           "--set", "command_timeout=60s") as run:
                 table = sql(servers, name, "SHOW TABLES FROM lockmark")
                 sql(servers, name, f"BEGIN; SELECT 1 FROM lockmark.{table} FOR UPDATE; DO SLEEP(4)")
             self.assertGreater(run["counts"]["refused_deadline"], 0, run["text"])
@@ -110,7 +111,8 @@ class Quick(WaitTimeout):
         log = folder_of(servers, "postgres.log").read_text()
         canceled = set(re.findall(r"STATEMENT: +(\w+)", log))
         self.assertIn("SELECT", canceled)
-        self.assertLessEqual(canceled, {"SELECT", "SET"})
+        # The cleanup's DROP TABLE has a lock timeout of its own.
+        self.assertLessEqual(canceled, {"SELECT", "SET", "DROP"})
 
     @staticmethod
     def stall_repeatedly(pids):
