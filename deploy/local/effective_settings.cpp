@@ -128,7 +128,10 @@ run_settings settings_of_run(std::string_view topology, setting_warnings warning
   }
   run_settings result;
   for (const setting_warning& warning : warnings) {
-    if (!matches_any(warning.locks, lock)) continue;
+    const auto is_variant = [&](const auto& option) {
+      return matches_any(warning.locks, fmt::format("{}:{}={}", lock, option.first, option.second));
+    };
+    if (!matches_any(warning.locks, lock) && std::ranges::none_of(options, is_variant)) continue;
     settings[warning.name] = warning.effective;
     result.warnings.push_back(warning.text);
   }

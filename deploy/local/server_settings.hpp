@@ -34,7 +34,7 @@ struct setting_dependency {
 struct session_override {
   std::string_view settings;
   std::string_view value;
-  std::string_view locks;
+  std::string_view locks;        // each is a glob, or LOCK:OPTION=VALUE
   std::string_view except_on{};  // a topology
 };
 

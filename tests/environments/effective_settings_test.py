@@ -42,6 +42,13 @@ class Quick(Settings):
                     "join_buffer_size": ("200001", "199936"),
                     "external_locking": ("0", "0 (unconfirmed)")}, "--lock", "mysql/for_update")
 
+    def test_an_override_can_depend_on_an_option(self):
+        run = self.check("mysql", {},
+                         {"innodb_lock_wait_timeout": ("7", "the job's wait in whole seconds")},
+                         "--lock", "mysql/for_update", "--set", "options.rows=on_demand",
+                         "--set", "options.isolation=read_committed")
+        self.assertNotIn("100000000", str(run["provenance"]["preflight"]))
+
     def test_postgres_keeps_its_isolation_level(self):
         run = self.check("postgres",
                          {"default_transaction_isolation": "serializable", "work_mem": "8192",
