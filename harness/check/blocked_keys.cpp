@@ -33,6 +33,7 @@ void blocked_keys::see(const event& e, bool draining) {
     case event_kind::doubtful:
     case event_kind::narrowed:
     case event_kind::pooled:
+    case event_kind::wrote:
     case event_kind::settled:
     case event_kind::promised: return;
   }

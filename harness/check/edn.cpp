@@ -25,6 +25,7 @@ void edn_history::append(const event& e, std::string& to) {
       write(e, "info", "release", to);
       who.process += clients_;
       return;
+    case event_kind::wrote:
     case event_kind::committed:
     case event_kind::doubtful:
     case event_kind::refused:

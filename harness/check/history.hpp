@@ -15,6 +15,7 @@ namespace lockmark::check {
 
 enum class event_kind : std::uint8_t {
   began,      // a client wants the key: its attempt is sent; token = ns since it was due
+  wrote,      // a commit of the key's row was acknowledged; token = the value that it stored
   released,   // the holder starts to release
   died,       // the holder's process has died, so its hold is over
   ended,      // an attempt ended without a grant; token = its answer
@@ -45,7 +46,9 @@ struct event {
   bool shared : 1 = false;
   bool cut : 1 = false;      // of an end: the client's process died before it
   bool guarded : 1 = false;  // of a grant or a release: the holder accessed the guarded register
-  bool early : 1 = false;    // of `ended` or `settled`: refused before the timeout
+  // Of `ended` or `settled`: refused before the timeout. Of a release: the row's commit follows.
+  // Of `wrote`: the lease or the session ended before the hold did.
+  bool early : 1 = false;
   // 0 if the attempt has no steps. Otherwise the position of the key among the attempt's, from 1,
   // and `granted` and `ended` concern only that key. Of `settled`: the number of keys asked for.
   std::uint8_t step = 0;

@@ -136,6 +136,11 @@ class actor final : public client {
     time_point lease_ends{};          // at the earliest
   };
 
+  struct read_row {
+    std::uint32_t key = 0;
+    std::uint64_t sold = 0;
+  };
+
   time_point current_time() const {
     return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
   }
@@ -162,6 +167,8 @@ class actor final : public client {
   task<bool> read_rows();
   task<bool> write_rows();
   task<void> commit_rows();
+  void note_commit();
+  bool has_lost_lock(time_point now) const { return now >= first_lease_end() || !lock_.alive(); }
   request row_request();
   std::uint64_t fencing_token(std::size_t n) const;
   template <class T>
@@ -214,7 +221,8 @@ class actor final : public client {
   std::vector<std::uint32_t> keys_;  // of the attempt that was drawn last
   attempt_log::client logged_;
   row_session* rows_ = nullptr;
-  std::vector<std::uint64_t> sold_;    // as read from the row of each key
+  std::vector<read_row> sold_;
+  bool outlived_lock_ = false;         // the lease or the session ended before the hold did
   std::optional<write_ending> write_;  // unset while the transaction is open
   time_point row_call_sent_;
   duration in_row_calls_{};

@@ -98,8 +98,7 @@ task<void> actor::renew(held_key& of, time_point due) {
 // What a client can know by itself. It cannot know that it was stopped between a look and what it
 // does next: here that is one turn of the loop.
 bool actor::must_stop(time_point now) const {
-  if (stage_.job.holder == config::holder_kind::careless) return false;
-  return now >= first_lease_end() || !lock_.alive();
+  return stage_.job.holder != config::holder_kind::careless && has_lost_lock(now);
 }
 
 time_point actor::first_lease_end() const {
@@ -156,6 +155,7 @@ void actor::end_holds(time_point at, bool is_orderly) {
     e.lasted = stage_.replayed == nullptr ? stage_.where.turn() != each.turn_of_grant
                                           : plan_.hold > duration::zero();
     e.guarded = writes;
+    e.early = was_granted && plan_.writes && !write_;
     stage_.log.note(logged_, e);
   }
   leave();

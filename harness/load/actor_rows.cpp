@@ -88,7 +88,8 @@ task<bool> actor::sell() {
   in_row_calls_ = {};
   const bool has_read = co_await read_rows();
   if (!has_read) co_return false;
-  if (stage_.job.stock > 0 && std::ranges::max(sold_) >= stage_.job.stock) {
+  if (stage_.job.stock > 0 &&
+      std::ranges::max(sold_, {}, &read_row::sold).sold >= stage_.job.stock) {
     write_ = write_ending::sold_out;
   } else {
     if (plan_.hold > duration::zero()) co_await hold();
@@ -100,6 +101,7 @@ task<bool> actor::sell() {
     if (!has_written) co_return false;
   }
   const bool commits_later = writes && stage_.job.write == config::write_mode::early_release;
+  if (commits_later) outlived_lock_ = has_lost_lock(current_time());
   if (!stage_.has_own_rows && !commits_later) co_await commit_rows();
   co_return writes;
 }
@@ -126,7 +128,7 @@ task<bool> actor::read_rows() {
     if (!held_.empty()) r.key = held_[n].key;
     const auto sold = co_await rows_->read(r);
     if (!row_call_ended(sold)) co_return false;
-    sold_[n] = sold.value();
+    sold_[n] = {r.key, sold.value()};
   }
   co_return true;
 }
@@ -135,7 +137,7 @@ task<bool> actor::write_rows() {
   request r = row_request().follow_up();
   for (std::size_t n = 0; n < sold_.size(); ++n) {
     if (!held_.empty()) r.key = held_[n].key;
-    const auto written = co_await rows_->write(r, sold_[n] + 1, fencing_token(n));
+    const auto written = co_await rows_->write(r, sold_[n].sold + 1, fencing_token(n));
     if (!row_call_ended(written)) co_return false;
   }
   co_return true;
@@ -146,6 +148,18 @@ task<void> actor::commit_rows() {
   const auto answer = co_await rows_->commit(r);
   commit_ended(answer);
   row_call_ended(answer);
+  if (write_ == write_ending::committed) note_commit();
+}
+
+void actor::note_commit() {
+  const time_point now = current_time();
+  if (!held_.empty()) outlived_lock_ = has_lost_lock(now);
+  for (const read_row& row : sold_) {
+    check::event e = event_of(check::event_kind::wrote, now, row.sold + 1);
+    e.key = row.key;
+    e.early = outlived_lock_;
+    stage_.log.note(logged_, e);
+  }
 }
 
 task<void> actor::finish_update() {

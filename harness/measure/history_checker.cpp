@@ -51,6 +51,7 @@ history_checker::history_checker(const shape& s, const window& w)
       outcomes_(s.clients) {
   found_.grants_by_client.resize(s.clients);
   if (s.keeps_grants) log_.emplace(keys_, s.clients, s.steps);
+  if (s.guards_rows) overwrites_.emplace(keys_);
   if (s.steps > 1) graph_.emplace(s.clients, s.holders, s.least_deadlock_ns, keys_);
 }
 
@@ -96,6 +97,7 @@ void history_checker::forget_idle_keys() {
     unserved_->forget(key);
     updates_.forget(key);
     if (log_) log_->forget(key);
+    if (overwrites_) overwrites_->forget(key);
     if (auto* const fair = fairness_.find(key); fair != nullptr && *fair)
       (*fair)->finish(found_.fairness);
     return true;
@@ -112,6 +114,8 @@ bool history_checker::see(const event& e) {
   }
   if (e.step > shape_.steps || e.operation >= shape_.operations) return false;  // a damaged record
   const bool checked = sample_.keeps(e.key);
+  if (overwrites_ && checked) overwrites_->see(e);
+  if (e.kind == event_kind::wrote) return false;
   if (e.kind == event_kind::began) use_of(e) = {.key = e.key, .step = e.step, .waiting = checked};
   if (e.begins_attempt()) {
     attempts_[e.client] = {.began_ns = e.at_ns,
@@ -215,6 +219,7 @@ void history_checker::drop(std::size_t seat) {
       return;
     case event_kind::refused: return refused(e);
     case event_kind::promised: exposure_.promised(e); return exclusion_.promised(e);
+    case event_kind::wrote:
     case event_kind::pooled:
     case event_kind::settled:
     case event_kind::narrowed: return;
@@ -472,6 +477,7 @@ findings history_checker::result(std::int64_t added_until_ns) const {
   }
   f.stale_tokens = tokens_.stale();
   f.lost_updates = updates_.found();
+  if (overwrites_) f.overwrites = overwrites_->counts();
   f.transfers = exclusion_.transfers();
   f.chances = exposure_.chances() + updates_.found();
   f.in_flight_area_ns = static_cast<double>(in_flight_area_ns_);

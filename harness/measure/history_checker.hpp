@@ -23,6 +23,7 @@
 #include "harness/check/handoff.hpp"
 #include "harness/check/key_sample.hpp"
 #include "harness/check/lost_update.hpp"
+#include "harness/check/overwrites.hpp"
 #include "harness/check/token_order.hpp"
 #include "harness/check/unserved_interval.hpp"
 #include "harness/features.hpp"
@@ -56,6 +57,7 @@ struct findings {
   std::vector<check::suspect_key> suspects;  // may be locked without a holder; after finish()
   std::uint64_t stale_tokens = 0;
   std::uint64_t lost_updates = 0;
+  check::overwrite_counts overwrites;
   std::optional<check::guard_counts> guard;  // of a job with a guarded resource
   std::uint64_t orphaned = 0;                // holds whose client died
   std::int64_t longest_orphaned_ns = 0;      // from such a death to the next grant of the key
@@ -80,8 +82,8 @@ struct findings {
   double in_flight_area_ns = 0;  // its integral over the window so far
   waits::profile waits;
 
-  waits::deadlocks deadlocks;    // in the whole history
-  std::int64_t last_end_ns = 0;  // of any attempt with events
+  waits::deadlocks deadlocks;                       // in the whole history
+  std::int64_t last_end_ns = 0;                     // of any attempt with events
   std::vector<check::unserved_interval> intervals;  // after finish()
 };
 
@@ -110,6 +112,7 @@ class history_checker {
     std::int64_t retry_pause_ns = 0;     // these two as in unserved_log
     bool hides_retries = false;
     std::int64_t lease_ns = INT64_MAX;
+    bool guards_rows = false;
   };
   history_checker(const shape& s, const window& w);
   ~history_checker();
@@ -198,6 +201,7 @@ class history_checker {
   waits::profiler waits_;
   check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
+  std::optional<check::overwrites> overwrites_;
   check::key_map<std::optional<stats::key_fairness>> fairness_;
   std::vector<attempt> attempts_;           // the latest of each client
   std::vector<key_use> uses_;               // by seat
