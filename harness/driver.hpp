@@ -226,6 +226,8 @@ struct instance {
   // doubt, and of each lost session: the server's error or the socket's. The harness counts equal
   // texts, so they contain no key, owner or other value that varies by call, and no password.
   std::function<void(std::string_view text)> on_error = [](std::string_view) {};
+  // The same for each statement that the server rejects because of a concurrent transaction.
+  std::function<void(std::string_view text)> on_conflict = [](std::string_view) {};
 
   std::uint32_t instances = 1;  // in the whole run
   connection_mode connections{};
@@ -284,6 +286,7 @@ struct finding {
 // is killed and its machine loses power, as its settings have it. What recovery depends on where
 // sessions expire is told as durations: "server.session_tick", "server.session_timeout_min",
 // "server.session_timeout_max", "server.silence" (faults/theory.hpp); left out if it is not known.
+// harness/base/session_override.hpp has the entries that describe the run's sessions.
 using description = std::vector<std::pair<std::string, std::string>>;
 
 // Server-side counters, totals since the server started: ("commands", 1234), ("cmd.evalsha", 12).

@@ -21,6 +21,7 @@ struct stock_totals {
   std::uint64_t commits = 0;
   std::uint64_t sold = 0;
   std::uint64_t oversold = 0;  // commits beyond a row's stock
+  bool failed_over = false;    // another server has become the primary since prepare()
 };
 
 // A client's first call opens its transaction, and a call that is not done rolls it back. The calls

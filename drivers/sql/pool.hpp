@@ -92,6 +92,8 @@ class pool {
 
   // Reports the cause of an unavailable or in-doubt outcome, or of a lost lock.
   void report(std::string_view cause) const { who_.on_error(cause); }
+  // Reports the server's error for a statement that lost to a concurrent transaction.
+  void report_conflict(std::string_view error) const { who_.on_conflict(error); }
 
   Connector& connector() { return connector_; }
 

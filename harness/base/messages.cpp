@@ -588,6 +588,36 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"writes_missing",
              "{} lost updates; the database acknowledged {} of them, but no longer has them",
              "丢失 {} 次更新；其中 {} 次已被数据库确认，但已不在数据库中"},
+    sentence{"because", "{}, because {}", "{}，因为{}"},
+    sentence{"because_also", "{}, and because {}", "{}，也因为{}"},
+    sentence{"loss_early_release", "the lock was released before the commit", "锁在提交之前就已释放"},
+    sentence{"loss_ended_lease",
+             "a holder's lease or session ended before its commit",
+             "持有者的租约或会话在提交之前就已结束"},
+    sentence{"loss_two_holders", "two clients held the lock at once", "两个客户端同时持有锁"},
+    sentence{"loss_stale_read",
+             "a holder's read was stale: it missed a commit that had already been acknowledged",
+             "持有者读到了过期数据，未包含已确认的提交"},
+    sentence{"loss_failover",
+             "a failover promoted a server that had not received those commits",
+             "故障转移后的新主库未收到这些提交"},
+    sentence{"protected_by_server",
+             "no update was lost, because the server rejected conflicting transactions ({} x {})",
+             "没有丢失更新，因为服务器拒绝了冲突的事务（{} 次 {}）"},
+    sentence{"protected_by_fence",
+             "no update was lost, because the rows rejected stale fencing tokens",
+             "没有丢失更新，因为数据行拒绝了过期的 fencing token"},
+    sentence{"protected_by_waiting_reads",
+             "no update was lost, because at the serializable level, the next holder's read waits "
+             "for the commit",
+             "没有丢失更新，因为在 serializable 隔离级别下，下一个持有者的读取会等待提交完成"},
+    sentence{"protected_by_dirty_reads",
+             "no update was lost, because at the read uncommitted level, the next holder reads "
+             "the uncommitted write",
+             "没有丢失更新，因为在 read uncommitted 隔离级别下，下一个持有者能读到未提交的写入"},
+    sentence{"protected_by_lock",
+             "no update was lost, because each holder committed before the next one got the lock",
+             "没有丢失更新，因为每个持有者都在下一个持有者获得锁之前完成了提交"},
     sentence{"writes_unexplained",
              "the rows have {} updates that no client committed or had in doubt",
              "数据行中有 {} 次更新不属于任何已提交或结果未知的写入"},
@@ -924,6 +954,7 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"load_max_retries",
              "at most {} retries",
              "最多重试 {} 次"},
+    sentence{"load_isolation", "the isolation level {}", "隔离级别 {}"},
     sentence{"load_stock",
              "a stock of {} for each key",
              "每个键的库存为 {}"},
@@ -1042,10 +1073,18 @@ void erase_findings(std::vector<message>& all, finding_type t) {
 
 std::string text_of(const message& m, language in) {
   const auto found = std::ranges::find(sentences, m.id, &sentence::id);
-  if (found != sentences.end()) {
-    return filled(in == language::chinese ? found->chinese : found->english, m.values);
+  if (found == sentences.end()) return joined(m.values, {}, " ");
+  const std::string_view pattern = in == language::chinese ? found->chinese : found->english;
+  std::string text = filled(pattern, m.values);
+  // Values beyond the gaps are the ids of the clauses that give the sentence's causes.
+  const char* link = "because";
+  for (auto n = static_cast<std::size_t>(std::ranges::count(pattern, '{')); n < m.values.size();
+       ++n) {
+    if (std::ranges::count(sentences, m.values[n], &sentence::id) == 0) continue;
+    text =
+        text_of({std::exchange(link, "because_also"), {text, text_of({m.values[n], {}}, in)}}, in);
   }
-  return joined(m.values, {}, " ");
+  return text;
 }
 
 std::vector<std::string> texts_of(const std::vector<message>& all, language in) {

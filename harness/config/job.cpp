@@ -173,7 +173,9 @@ std::optional<misfit> find_stop_misfit(const job& j) {
 }
 
 std::optional<misfit> find_resource_misfit(const job& j) {
-  if (!j.writes() && (!j.resource_target.empty() || j.stock > 0 || j.is_control)) {
+  const bool sets_isolation = j.row_isolation != isolation_level::server;
+  if (!j.writes() &&
+      (!j.resource_target.empty() || j.stock > 0 || j.is_control || sets_isolation)) {
     return misfit{"resource.write",
                   "is required when another resource key is set; use resource.write=locked"};
   }
@@ -376,6 +378,9 @@ option_table<job> resource_keys() {
     declare("resource.target", &job::resource_target, "",
             "SQL database that has the rows; if omitted, the lock's own database, or a local one "
             "for a lock on local servers"),
+    declare("resource.isolation", &job::row_isolation, "server",
+            "isolation level of the transactions on the rows; server keeps the level that is set "
+            "for the server, database or user"),
     declare("resource.stock", &job::stock, "0", {0, 1'000'000'000'000},
             "number of items in each row, of which every commit sells one; a finite stock replaces "
             "the warm-up, and 0 means unlimited"),

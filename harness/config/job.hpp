@@ -80,6 +80,17 @@ struct text_form<write_mode> : text_names<write_mode, write_mode_names> {
   static constexpr std::string_view what = "none, locked, early_release or fenced";
 };
 
+enum class isolation_level : std::uint8_t { server, read_committed, repeatable_read, serializable };
+
+inline constexpr std::array<std::string_view, 4> isolation_level_names{
+    "server", "read_committed", "repeatable_read", "serializable"};
+
+template <>
+struct text_form<isolation_level> : text_names<isolation_level, isolation_level_names> {
+  static constexpr std::string_view what =
+      "server, read_committed, repeatable_read or serializable";
+};
+
 // Meanings, units, defaults and bounds of the members are in job_options() (job.cpp). A job{} is
 // all zeros and not valid, so begin with default_job().
 struct job {
@@ -133,6 +144,7 @@ struct job {
   std::string resource_target;  // may contain a password; empty: the default
   std::uint64_t stock{};        // of each key; 0: unlimited
   bool is_control{};
+  isolation_level row_isolation{};
 
   bool probe{};
   duration warmup{};

@@ -275,6 +275,11 @@ task<void> worker::open_session(std::size_t n) {
     gauges::add(gauges_.connected, 1);
   };
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
+  if (setup_.job.writes()) {
+    who.on_conflict = [this](std::string_view text) {
+      recorder_.current().writes.conflicts.add(text);
+    };
+  }
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);
   who.connections = setup_.job.connections;
   who.pool_allowance = stage_.pool_allowance;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/measure/error_counts.hpp"
 #include "harness/measure/pacer.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
@@ -69,6 +70,7 @@ struct write_totals {
   // Of all attempts, for the comparison with the database.
   std::uint64_t acknowledged_rows = 0;
   std::uint64_t doubtful_rows = 0;
+  error_counts conflicts;  // the server's errors for statements that lost to another transaction
 
   stats::histogram& operation_times() { return operation ? *operation : operation.emplace(); }
   stats::histogram& call_times() { return calls ? *calls : calls.emplace(); }
@@ -85,6 +87,7 @@ struct write_totals {
     last_commit_ns = std::max(last_commit_ns, other.last_commit_ns);
     acknowledged_rows += other.acknowledged_rows;
     doubtful_rows += other.doubtful_rows;
+    conflicts.merge(other.conflicts);
   }
 };
 

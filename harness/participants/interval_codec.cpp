@@ -247,6 +247,7 @@ void pass_writes(Bytes& bytes, Interval& i) {
     pass(bytes, *times);
   numbers(w.retries, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
           w.doubtful_rows);
+  pass(bytes, w.conflicts);
 }
 
 // The same numbers in the same order, for both directions.

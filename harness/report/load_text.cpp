@@ -9,6 +9,7 @@
 #include "harness/report/operations.hpp"
 #include "harness/report/run_numbers.hpp"
 #include "harness/report/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -110,6 +111,15 @@ json writes_text(const json& writes) {
   if (const auto late = count_of(writes.at("overwritten_in_doubt")); late > 0)
     text += fmt::format(", and {} overwritten while commits were in doubt", late);
   if (!writes.at("oversold").is_null()) text += ", " + shown(writes.at("oversold")) + " oversold";
+  // The verdict has the causes of all other losses.
+  if (writes.at("control") == true) {
+    for (const json& cause : look(writes, {"causes"}))
+      text += "; cause: " + text_of({"loss_" + shown(cause), {}});
+  }
+  if (const json& protection = look(writes, {"protection"}); protection.is_object())
+    return text + "; " + text_of(verdicts::saved_message(protection));
+  for (const json& conflict : look(writes, {"conflicts"}))
+    text += fmt::format("; {} x {}", shown(conflict.at("count")), shown(conflict.at("text")));
   return text;
 }
 

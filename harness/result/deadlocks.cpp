@@ -40,8 +40,8 @@ std::string orders_to_change(const config::job& job) {
 
 // A server that does not detect deadlocks lets the inserts time out.
 std::optional<cause> blocked_inserts(const result& r) {
-  const bool may_lock_gaps = found_in(r.job.options, "rows") == "on_demand" &&
-                             found_in(r.job.options, "isolation") != "read_committed";
+  const bool may_lock_gaps =
+      found_in(r.job.options, "rows") == "on_demand" && !r.isolation().starts_with("read_");
   const std::uint64_t timed_out = r.totals.counts[counter::refused_deadline];
   if (!may_lock_gaps || timed_out == 0 || 100 * timed_out < r.attempts()) return std::nullopt;
   if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < 0.5)
@@ -85,7 +85,7 @@ std::string describe_deadlocks(const result& r) {
     return aborted +
            ", although no clients waited for each other's keys, so it locks more than those";
   }
-  if (found_in(r.job.options, "isolation") == "read_committed") {
+  if (r.isolation().starts_with("read_")) {
     return aborted +
            " while clients inserted the same missing row. Create the rows first "
            "(options.rows: existing)";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/base/client_code.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/config/job.hpp"
 #include "harness/driver.hpp"
 #include "harness/measure/fault_findings.hpp"
@@ -227,6 +228,14 @@ struct result {
     return all > 0 ? static_cast<double>(totals.counts[counter::granted]) / all : 0;
   }
   stats::attempts responses() const { return totals.all_attempts(series::response); }
+  // Of the lock's sessions, spelled as in a job. Empty if it is unknown.
+  std::string isolation() const {
+    const auto fact =
+        std::ranges::find(server_is, session_fact::isolation, &description::value_type::first);
+    if (fact != server_is.end()) return fact->second;
+    const auto chosen = job.options.find("isolation");
+    return chosen == job.options.end() ? "" : chosen->second;
+  }
   // Whether the lock has answered at all.
   bool answered() const { return grants_in_all > 0 || totals.counts.answered() > 0; }
   // Why the verdict could not have been another one; none: a violation was found, or there were

@@ -410,7 +410,7 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.21";
+  j["schema_version"] = "1.22";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);

@@ -71,7 +71,7 @@ void check_locks_were_held(result& r) {
   const std::int64_t steps_ns = r.job.has_steps() ? r.totals[series::service].max_ns() : 0;
   const bool may_have_expired =
       2 * (steps_ns + r.totals[series::hold].max_ns()) > r.job.lease.count();
-  if (found_in(r.job.options, "isolation") == "serializable") return;  // commits may fail
+  if (r.isolation() == "serializable") return;  // commits may fail
   if (lost < fewest_losses || 2 * lost < n[counter::granted] || may_have_expired) return;
   if (r.violations() > 0) return;
   r.shortfalls.push_back(

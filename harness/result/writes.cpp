@@ -5,6 +5,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/result/json_values.hpp"
+#include "harness/result/loss_causes.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"
 
@@ -44,14 +45,28 @@ struct stock_audit {
   std::uint64_t lost() const { return overwritten + missing; }
 };
 
-message describe_losses(const result& r, const stock_audit& audit) {
+message count_losses(const stock_audit& audit) {
   const std::string lost = fmt::to_string(audit.lost());
   if (audit.missing > 0) return {"writes_missing", {lost, fmt::to_string(audit.missing)}};
   if (audit.oversold > 0) return {"writes_oversold", {fmt::to_string(audit.oversold), lost}};
   if (audit.lost() == 1) return {"writes_lost_one", {}};
-  const bool lock_held = r.violations() == r.found.lost_updates;
-  const bool is_early = lock_held && r.job.write == config::write_mode::early_release;
-  return {is_early ? "writes_lost_early" : "writes_lost", {lost}};
+  return {"writes_lost", {lost}};
+}
+
+message describe_losses(const stock_audit& audit, const std::vector<std::string>& causes) {
+  message losses = count_losses(audit);
+  const bool is_plain = audit.lost() > 1 && audit.missing + audit.oversold == 0;
+  if (is_plain && causes == std::vector<std::string>{"early_release"})
+    return {"writes_lost_early", losses.values};
+  for (const std::string& cause : causes) losses.values.push_back("loss_" + cause);
+  return losses;
+}
+
+json conflicts_json(const error_counts& conflicts) {
+  json all = json::array();
+  for (const auto& each : conflicts.texts)
+    all.push_back({{"text", each.text}, {"count", each.count}});
+  return all;
 }
 
 // Whether a queue built up that chance and the length of one operation do not explain. With enough
@@ -154,6 +169,9 @@ json writes_section(const result& r) {
   json server = json::object();
   for (const auto& [name, value] : r.rows.server) server[name] = value;
   const bool hides_retries = r.client && w.retries == 0;
+  const auto causes = loss_causes(r, audit.overwritten > 0, audit.missing > 0);
+  const bool lost_none = r.rows.counted && r.rows.counted->commits > 0 && audit.lost() == 0;
+  const std::optional<message> protection = lost_none ? protection_of(r) : std::nullopt;
   const bool has_calls = w.calls && !r.lock_has.has(feature::optimistic);
   return {{"mode", config::text_form<config::write_mode>::print(r.job.write)},
           {"target", r.rows.target},
@@ -177,7 +195,10 @@ json writes_section(const result& r) {
           {"lost_updates", if_counted(audit.lost())},
           {"overwritten_in_doubt", if_counted(audit.overwritten_in_doubt)},
           {"oversold", r.job.stock > 0 ? if_counted(audit.oversold) : json()},
-          {"message", audit.lost() > 0 ? message_json(describe_losses(r, audit)) : json()},
+          {"message", audit.lost() > 0 ? message_json(describe_losses(audit, causes)) : json()},
+          {"causes", causes},
+          {"protection", protection ? message_json(*protection) : json()},
+          {"conflicts", conflicts_json(w.conflicts)},
           {"server", std::move(server)}};
 }
 

@@ -308,6 +308,7 @@ void run_controller::draw_conclusions(result& r) {
   if (!job_.stages.empty()) count_backlog(stages_, r);
   r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
+  r.totals.writes.conflicts.redact(setup_.secrets);
   for (trouble& t : r.troubles) t.errors.redact(setup_.secrets);
   r.resources = resources_.result();
   r.logged_errors = errors_in_log(read_log(setup_.client_log, logged_before_), r.totals.errors);

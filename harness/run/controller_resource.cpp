@@ -49,7 +49,7 @@ task<void> run_controller::count_stock(result& r) {
         co_await calls_.wait_for(rows.count_stock(loop_, by), by, "count_stock");
     const stock_totals before = std::exchange(stock_before_, all);
     r.rows.counted = {all.commits - std::min(all.commits, before.commits),
-                      all.sold - std::min(all.sold, before.sold), all.oversold};
+                      all.sold - std::min(all.sold, before.sold), all.oversold, all.failed_over};
   } catch (const std::exception& e) {
     r.end_as(ending::failed,
              fmt::format("the rows could not be counted after the load: {}", e.what()));

@@ -322,8 +322,11 @@ class run_evidence {
     }
     if (const std::uint64_t late = count("/writes/overwritten_in_doubt"); late > 0)
       found_.refute(kind::advisory, {"verdict_late_commits", {std::to_string(late)}});
-    if (at("/writes/control") == true && at("/writes/lost_updates") == 0)
-      found_.refute(kind::advisory, {"verdict_blind_control", {}});
+    if (at("/writes/control") == true && at("/writes/lost_updates") == 0) {
+      const auto& protection = at("/writes/protection");
+      found_.refute(kind::advisory, protection.is_object() ? saved_message(protection)
+                                                           : message{"verdict_blind_control", {}});
+    }
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
     if (!at("/standby").is_null()) return;
     if (has_harmful_faults()) {

@@ -59,7 +59,11 @@ std::unique_ptr<driver> make_resource(const config::job& job, const lock_kind& l
                                       const std::string& url, const std::string& run_id) {
   if (!job.writes() || lock.rows != row_place::second_target) return nullptr;
   return backends::of<&backend::make_resource>(expected_form(url))(
-      {url, names_of(job, run_id), {}, "", job.stock});
+      {url,
+       names_of(job, run_id),
+       {{"isolation", config::text_form<config::isolation_level>::print(job.row_isolation)}},
+       "",
+       job.stock});
 }
 
 run_resource::run_resource(const config::job& job, const resolved_target& lock_is,

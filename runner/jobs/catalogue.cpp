@@ -195,6 +195,18 @@ std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lo
     }
     all[name] = *spelling;
   }
+  if (lock.rows == row_place::second_target || job.row_isolation == config::isolation_level::server)
+    return all;
+  // The rows are in the lock's own transactions.
+  const std::string level = config::text_form<config::isolation_level>::print(job.row_isolation);
+  std::string& chosen = all["isolation"];
+  if (!chosen.empty() && chosen != "server" && chosen != level) {
+    throw usage_error(
+        "resource.isolation: {} contradicts options.isolation={}, because {} locks and writes its "
+        "rows in one transaction; set only one of them",
+        level, chosen, lock.name);
+  }
+  chosen = level;
   return all;
 }
 

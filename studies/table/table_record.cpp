@@ -63,6 +63,10 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   if (clients > 1 && job.operations.empty())
     add("wait", "load_wait", {config::print_duration(job.wait)});
   if (job.stock > 0) add("resource.stock", "load_stock", {with_separators(job.stock)});
+  if (job.row_isolation != config::isolation_level::server) {
+    add("resource.isolation", "load_isolation",
+        {config::text_form<config::isolation_level>::print(job.row_isolation)});
+  }
   if (job.max_retries) add("max_retries", "load_max_retries", {with_separators(*job.max_retries)});
   if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
   if (!job.faults.empty()) add("faults", "load_faults", {});

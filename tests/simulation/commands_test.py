@@ -36,6 +36,7 @@ class Commands(unittest.TestCase):
     def test_writes(self):
         seen = self.play("write", range(80))
         self.assertLessEqual({"lost_updates", "oversold", "sold_out", "rejected", "in_doubt"}, seen.keys())
+        self.assertLessEqual({"early_release", "stale_read", "two_holders"}, seen.keys())
 
     def test_capacity_with_writes_several_keys_and_mixes(self):
         self.assertEqual(self.play("write_capacity", [*range(7), 39]).keys(), {"YES", "NO"})

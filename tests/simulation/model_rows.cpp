@@ -5,7 +5,7 @@ namespace lockmark::simulation {
 class model_rows::connections final : public session, public row_session {
  public:
   connections(model_rows& database, process& in, const instance& who)
-      : database_(database), process_(in), changes_(who.clients) {}
+      : database_(database), process_(in), on_conflict_(who.on_conflict), changes_(who.clients) {}
 
   task<outcome<grant>> acquire(request) override { co_return refusal::unavailable; }
   task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
@@ -17,7 +17,8 @@ class model_rows::connections final : public session, public row_session {
 
   task<outcome<std::uint64_t>> read(const request& r) override {
     co_await spend("rtt");
-    co_return database_.rows_[r.key].sold;
+    const row& stored = database_.rows_[r.key];
+    co_return database_.strikes("stale_reads") ? stored.sold_before : stored.sold;
   }
 
   task<outcome<nothing>> claim(const request& r, std::uint64_t token) override {
@@ -32,7 +33,11 @@ class model_rows::connections final : public session, public row_session {
     if (changed == nullptr) co_return roll_back(r, refusal::deadline);
     if (database_.strikes("errors")) co_return roll_back(r, refusal::unavailable);
     if (token != changed->token) co_return roll_back(r, refusal::conflict);
-    changed->sold = sold;
+    if (database_.settings_.value("snapshots", false) && sold != changed->sold + 1) {
+      on_conflict_("error 1: the row has changed");
+      co_return roll_back(r, refusal::conflict);
+    }
+    changed->sold_before = std::exchange(changed->sold, sold);
     ++changed->commits;
     co_return nothing{};
   }
@@ -88,7 +93,7 @@ class model_rows::connections final : public session, public row_session {
 
   model_rows& database_;
   process& process_;
-
+  std::function<void(std::string_view)> on_conflict_;
   std::vector<std::map<std::uint32_t, row>> changes_;  // by client
 };
 
@@ -113,7 +118,7 @@ task<std::unique_ptr<session>> model_rows::open(loop& l, instance who, time_poin
 
 task<stock_totals> model_rows::count_stock(loop&, time_point) {
   is_counted_ = true;
-  stock_totals all;
+  stock_totals all{.failed_over = settings_.value("fails_over", false)};
   for (const auto& [key, each] : rows_) {
     all.commits += each.commits;
     all.sold += each.sold;

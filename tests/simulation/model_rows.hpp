@@ -27,6 +27,7 @@ class model_rows final : public driver {
 
   struct row {
     std::uint64_t sold = 0;
+    std::uint64_t sold_before = 0;  // the last commit
     std::uint64_t commits = 0;
     std::uint64_t token = 0;
     const process* locked_by = nullptr;

@@ -3,6 +3,8 @@
 The database takes `rtt` for a statement and `commit` for a commit. A share of its writes may fail
 (`errors`). A share of its commits may get no reply (`lost_replies`), vanish (`forgets`), or end
 after the client has given up (`late_commits`). A `serial` database commits one transaction at a time.
+A share of its reads may miss the last commit (`stale_reads`). With `snapshots`, it rejects a write
+whose read is out of date. If it `fails_over`, another server counts the rows.
 """
 from collections import Counter
 
@@ -36,6 +38,12 @@ def draw_case(draw, seed):
         job = {"load": {"loop": "open", "rate": f"{draw.choice([20, 50])}/s", "clients": 500}, "keys": "uniform(50000)",
                "wait": "30s", "stop": {"duration": "10s"}, "resource": {**job["resource"], "write": "locked", "stock": 0}}
         database.update(commit=0.03, serial=True)
+    elif seed % 16 == 8:
+        database["stale_reads"] = draw.choice([0.05, 0.5])
+    if "forgets" in database:
+        database["fails_over"] = draw.random() < 0.5
+    if seed % 5 == 0 and "serial" not in database:
+        database["snapshots"] = True
     return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock}, database=database)
 
 
@@ -72,13 +80,44 @@ def check_losses(case, run, commits):
     if is_healthy and has_overlap and "operations" not in case.job:
         yield "overlap: a healthy lock was lost during a write"
     is_safe = resource["write"] == "fenced" or (resource["write"] == "locked" and is_healthy and not has_overlap)
-    if is_safe and overwritten:
+    if is_safe and overwritten and "stale_reads" not in case.database:
         yield f"strategy: {resource['write']} lost {overwritten} updates"
     must_fail = bool(has_overlap or forgotten or (overwritten and not resource["control"]))
     if must_fail != (run["conclusion"]["grade"] == "fail"):
         yield f"verdict: {run['conclusion']['headline']}"
     if any(m["id"] == "writes_unexplained" for m in run["verdict"]["messages"]):
         yield "alarm: the rows are said to have foreign updates"
+
+
+def check_causes(case, run, commits):
+    """A named cause must be one that the case has, and its only possible cause must be named."""
+    writes, mode = run["writes"], case.job["resource"]["write"]
+    has_overlap = run["safety"]["certain_violations"] > 0
+    has_forgotten = any(c["acknowledged"] and not c["stored"] for c in commits)
+    possible = {
+        "early_release": mode == "early_release",
+        "stale_read": "stale_reads" in case.database,
+        "failover": case.database.get("fails_over", False) and has_forgotten,
+        "two_holders": has_overlap and bool(case.locks[LOCK]["defect"] or "faults" in case.job),
+        "ended_lease": "faults" in case.job or (has_overlap and not case.locks[LOCK]["defect"]),
+    }
+    owed = {cause for cause, is_possible in possible.items() if is_possible}
+    named = set(writes["causes"])
+    if named - owed or (named and not writes["lost_updates"]):
+        yield f"cause: {named}, but only {owed} can explain {writes['lost_updates']} losses"
+    is_certain = not (writes["doubtful_updates"] or run["safety"]["orphaned"]["holds"])
+    if writes["lost_updates"] and is_certain and len(owed) == 1 and not has_forgotten and named != owed:
+        yield f"cause: {named} instead of {owed}"
+    if writes["lost_updates"] and possible["failover"] and "failover" not in named:
+        yield "cause: the failover is not named"
+    protection = (writes["protection"] or {}).get("id")
+    was_protected = "snapshots" in case.database and writes["conflicts"] and not writes["lost_updates"]
+    if protection == "protected_by_server" and not was_protected:
+        yield "protection: the database rejected nothing"
+    if was_protected and mode == "early_release" and writes["stored_updates"] and not protection:
+        yield "protection: the database's rejections are not named"
+    if protection == "protected_by_lock" and (has_overlap or mode == "early_release"):
+        yield "protection: the lock did not cover the commits"
 
 
 def check_numbers(case, run, record):
@@ -139,6 +178,7 @@ def play_run(draw, seed, play):
     run = played.runs[-1][1]
     record = played.raw_record(run)
     problems = list(check_losses(case, run, record["commits"]))
+    problems += check_causes(case, run, record["commits"])
     if "faults" not in case.job:
         problems += check_numbers(case, run, record)
         problems += check_load(case, run, record)
@@ -147,7 +187,7 @@ def play_run(draw, seed, play):
         if abs(run["tps"] * run["writes"]["selling_s"] - commits) > 3 + 0.01 * commits:
             problems.append(f"death: {run['tps']} TPS, but {commits} commits")
     seen = {**run["writes"]["counts"], **{name: run["writes"][name] for name in ("lost_updates", "oversold")}}
-    return problems, [name for name, count in seen.items() if count]
+    return problems, [name for name, count in seen.items() if count] + run["writes"]["causes"]
 
 
 def play_capacity(draw, seed, play):
