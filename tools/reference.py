@@ -189,6 +189,19 @@ def lock_details(locks: list[Json]) -> str:
     return blocks(*parts)
 
 
+def override_table(overrides: list[Json]) -> str:
+    def sessions(locks: str) -> str:
+        if re.fullmatch(r"\w+/\* resource.target", locks):
+            return "All"
+        return code(*locks.split()) or "Housekeeping"
+
+    groups = defaultdict(list)
+    for each in overrides:
+        groups[each["value"], sessions(each["locks"]), prose(each["reason"])].append(each["name"])
+    return table(["Setting", "Value", "Sessions", "Reason"],
+                 [(code(*names), *rest) for rest, names in groups.items()])
+
+
 def job_summary(yaml: str) -> str:
     """The first sentence of the job's opening comment."""
     comment = re.split(r"^(?!#)", yaml, maxsplit=1, flags=re.M)[0]
@@ -260,6 +273,8 @@ def regions(programs: Path) -> dict[str, str | None]:
         "topologies": name_table("Topology", declared["topologies"]),
         "scenarios": scenarios(declared),
         **{f"locks-{name}": lock_details(locks) for name, locks in backends.items()},
+        **{f"overrides-{name}": override_table(all_of_backend)
+           for name, all_of_backend in declared["overrides"].items()},
         "metrics": table(["Metric", "Type", "Unit", "Additional labels", "Description"],
                          map(metric_row, declared["metrics"])),
         "result-metrics": table(["Metric", "Type", "Unit", "Additional labels", "Description"],

@@ -80,7 +80,7 @@ setting_warnings review_settings(const cluster_info& cluster) {
       all.push_back({name, *value, fmt::format("{}has the effective value '{}'", subject, *value)});
     }
     for (const session_override& rule : rules.overrides) {
-      if (!matches_any(rule.settings, normal)) continue;
+      if (rule.name != normal || rule.locks.empty() || !rule.option.empty()) continue;
       if (rule.except_on == kind_of(cluster.topology)) continue;
       const std::string current = value.value_or(given);
       if (is_same_setting(current, rule.value, rules) &&
@@ -115,9 +115,9 @@ run_settings settings_of_run(std::string_view topology, setting_warnings warning
   if (settings.empty()) return {};
   const setting_rules rules = rules_of(topology);
   for (const auto& [name, given] : settings) {
-    for (const option_override& rule : rules.options) {
+    for (const session_override& rule : rules.overrides) {
       const auto chosen = options.find(rule.option);
-      if (rule.setting != normalized_setting(name) || chosen == options.end()) continue;
+      if (rule.name != normalized_setting(name) || chosen == options.end()) continue;
       const auto words = words_in(lower_case(given), " -_");
       if (chosen->second == "server" || words_in(chosen->second, "_") == words) continue;
       warnings.push_back({name, chosen->second,

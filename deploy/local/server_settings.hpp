@@ -13,6 +13,7 @@
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/topology.hpp"
+#include "harness/base/session_override.hpp"
 
 namespace lockmark::local {
 
@@ -28,21 +29,6 @@ struct setting_dependency {
   std::string_view settings;
   std::string_view needs;
   std::string_view off = "off no 0";
-};
-
-// The sessions of the built-in `locks` replace `settings` with `value`.
-struct session_override {
-  std::string_view settings;
-  std::string_view value;
-  std::string_view locks;        // each is a glob, or LOCK:OPTION=VALUE
-  std::string_view except_on{};  // a topology
-};
-
-// An option of the built-in `locks` replaces a setting, unless its value is "server".
-struct option_override {
-  std::string_view setting;
-  std::string_view option;
-  std::string_view locks;
 };
 
 // How one backend takes settings. Lists of names are globs, separated by blanks, in the spelling of
@@ -67,7 +53,6 @@ struct setting_rules {
   std::string_view need_replicas{};
   std::span<const setting_dependency> dependencies{};
   std::span<const session_override> overrides{};
-  std::span<const option_override> options{};
 };
 
 // Empty rules if the topology takes no settings.

@@ -24,6 +24,7 @@ lockmark_library(lm_mysql OPTIMIZE O2
     locks/stock.cpp locks/get_lock.cpp
     locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp connection/write_path.cpp
     connection/wait_limits.cpp inspection/group.cpp inspection/latency_causes.cpp
+    inspection/session_facts.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp

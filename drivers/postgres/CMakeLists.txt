@@ -8,6 +8,7 @@ lockmark_library(lm_postgres OPTIMIZE O2
     locks/for_update.cpp
     locks/stock.cpp locks/lease_row.cpp locks/unique_key.cpp connection/login_parameters.cpp
     connection/settings.cpp connection/control_connection.cpp inspection/server_facts.cpp
+    inspection/session_facts.cpp
     inspection/proxy_checks.cpp inspection/cleanup.cpp admin.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::libpq)
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "harness/base/strings.hpp"
 #include "harness/base/words.hpp"
 #include "harness/driver.hpp"
 
@@ -51,13 +52,20 @@ inline bool creates_rows(const option_values& options) {
       "options.rows: on_demand needs options.wait=yes, because an INSERT cannot skip a lock");
 }
 
-// "ISOLATION LEVEL read committed"; empty for the server's default.
-inline std::string isolation_clause(const option_values& options) {
+// "read committed"; empty for the server's default.
+inline std::string isolation_level(const option_values& options) {
   const auto given = options.find("isolation");
   if (given == options.end() || given->second == "server") return "";
   std::string level = given->second;
   std::ranges::replace(level, '_', ' ');
-  return "ISOLATION LEVEL " + level;
+  return level;
+}
+
+// Turns "READ-COMMITTED" and "read committed" into "read_committed".
+inline std::string isolation_as_in_jobs(std::string_view level) {
+  std::string name = lower_case(level);
+  std::ranges::replace_if(name, [](char c) { return c == '-' || c == ' '; }, '_');
+  return name;
 }
 
 // "250ms" or "30s": above zero, at most a day.

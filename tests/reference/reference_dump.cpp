@@ -3,6 +3,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "deploy/local/server_settings.hpp"
 #include "deploy/local/topology.hpp"
 #include "harness/config/job.hpp"
 #include "harness/metrics/families.hpp"
@@ -65,6 +66,14 @@ json declarations() {
   for (const auto& scenario : workloads::fault_catalogue()) {
     all["scenarios"].push_back(
         {{"name", scenario.name}, {"locks", scenario.locks}, {"topologies", scenario.topologies}});
+  }
+  for (const char* name : {"mysql", "postgres"}) {
+    for (const session_override& each : local::rules_of(name).overrides) {
+      all["overrides"][name].push_back({{"name", each.name},
+                                        {"value", each.value},
+                                        {"locks", each.locks},
+                                        {"reason", each.reason}});
+    }
   }
   const cli::catalogue known;
   for (const auto& workload : known.workloads()) {

@@ -35,8 +35,15 @@ task<answer> catch_up(connection& c, const std::string& table, time_point deadli
   answer last;
   if (!table.empty()) last = co_await write_in_order(c, table, deadline);
   if (last.unknown) co_return last;
-  for (const char* sql :
-       {"SET SESSION wsrep_sync_wait=1", "SELECT 1", "SET SESSION wsrep_sync_wait=0"}) {
+  last = co_await c.query("SELECT @@session.wsrep_sync_wait", deadline);
+  if (!last.done()) co_return last;
+  const std::uint64_t configured = last.at(0, 1).number(0);
+  std::vector<std::string> statements{"SELECT 1"};
+  if (constexpr std::uint64_t before_reads = 1; (configured & before_reads) == 0) {
+    statements = {"SET SESSION wsrep_sync_wait=1", "SELECT 1",
+                  fmt::format("SET SESSION wsrep_sync_wait={}", configured)};
+  }
+  for (const std::string& sql : statements) {
     last = co_await c.query(sql, deadline);
     if (!last.done()) break;
   }

@@ -1,7 +1,5 @@
 // The session variables that the driver sets on each connection, so that its statements work with
-// any server defaults and init_connect.
-//
-// The isolation level is left alone unless the job chooses one: every lock works at every level.
+// any server defaults and init_connect. overrides.hpp declares them.
 #pragma once
 
 #include "drivers/mysql/connection/connection.hpp"

@@ -55,7 +55,7 @@ struct layout {
   // Only the run's keys are removed from it. Their names start with the run's prefix.
   std::string shared_table{};
   row_access uses{};
-  std::string isolation{};  // "ISOLATION LEVEL ..."; empty: the server's default
+  std::string isolation{};  // "read committed"; empty: the server's default
 };
 
 // The table of one lock in one run.

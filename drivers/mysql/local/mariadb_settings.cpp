@@ -3,6 +3,7 @@
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/server_settings.hpp"
+#include "drivers/mysql/connection/overrides.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
@@ -53,32 +54,6 @@ constexpr auto mariadb_dependencies = std::to_array<setting_dependency>({
     {"wsrep_*", "wsrep_on"},
 });
 
-constexpr std::string_view autocommit_locks =
-    "mysql/get_lock mysql/unique_key* mysql/shedlock mysql/optimistic*";
-
-// Keep these in step with connection/settings.cpp.
-constexpr auto mariadb_overrides = std::to_array<session_override>({
-    {"autocommit", "OFF", "mysql/for_update"},
-    {"autocommit", "ON", autocommit_locks},
-    {"innodb_lock_wait_timeout", "100000000", "mysql/for_update:rows=existing"},
-    {"innodb_lock_wait_timeout", "50", autocommit_locks},
-    {"innodb_lock_wait_timeout", "the job's wait in whole seconds",
-     "mysql/atomic_update mysql/for_update:rows=on_demand"},
-    {"innodb_lock_wait_timeout", "the longer of wait and command_timeout in whole seconds",
-     "mysql/no_lock"},
-    {"lock_wait_timeout", "86400", "mysql/*"},
-    {"wait_timeout", "at least 28800", "mysql/*"},
-    {"max_statement_time max_execution_time", "0 or the job's wait", "mysql/*"},
-    {"idle_*transaction_timeout", "0", "mysql/*"},
-    {"completion_type", "NO_CHAIN", "mysql/*"},
-    {"sql_safe_updates transaction_read_only innodb_snapshot_isolation", "OFF", "mysql/*"},
-    {"max_join_size", "no limit", "mysql/*"},
-    {"default_storage_engine", "InnoDB", "mysql/*"},
-});
-
-constexpr std::array mariadb_options{
-    option_override{"transaction_isolation", "isolation", "mysql/*"}};
-
 }  // namespace
 
 // The globs also cover the abbreviations and prefixes that the server accepts, such as --bind and
@@ -99,7 +74,6 @@ const setting_rules mariadb_setting_rules{
     .units = mariadb_units,
     .need_replicas = "rpl_* slave_parallel_* replica_* relay_log* sync_relay_*",
     .dependencies = mariadb_dependencies,
-    .overrides = mariadb_overrides,
-    .options = mariadb_options};
+    .overrides = mysql::overrides};
 
 }  // namespace lockmark::local

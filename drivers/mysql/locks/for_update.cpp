@@ -142,9 +142,15 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, ans
     // A Galera node reports an interrupted wait as a deadlock.
     case error_number::deadlock:
       if (loop_.now() >= r.deadline) co_return refusal::deadline;
+      pool_.report_conflict(cause_of(locked));
       co_return r.joins || how_.creates_rows ? refusal::deadlock : refusal::busy;
     case error_number::duplicate_key: co_return refusal::busy;  // another client created the row
     default: break;
+  }
+  if (is_conflict(locked)) {
+    pool_.report_conflict(cause_of(locked));
+    // The rollback has freed the attempt's earlier keys, so it cannot try this one again.
+    co_return r.joins ? refusal::conflict : refusal::busy;
   }
   if (is_permanent(locked.error)) {
     throw no_server(
@@ -161,7 +167,10 @@ task<outcome<nothing>> for_update_session::write(const request& r, std::uint64_t
       sql::text_of(sql::stock_statement::write, rows_.name(), rows_.key(r.key), sold, 0),
       reply_by(r));
   if (a.done() && a.affected > 0) co_return nothing{};
-  c->drop();  // the release must not commit the attempt's other rows
+  // The release must not commit the attempt's other rows.
+  answer undone = a;
+  if (!a.unknown) undone = co_await c->query("ROLLBACK", reply_by(r));
+  if (!undone.done()) c->drop();
   if (a.done()) co_return refusal::conflict;
   co_return failed_write(*c, a);
 }
@@ -170,9 +179,12 @@ task<outcome<nothing>> for_update_session::give(connection& c, request r, bool i
   if (!is_last) co_return nothing{};
   const answer a = co_await c.query("COMMIT", reply_by(r));
   if (a.done()) co_return nothing{};
-  c.drop();  // ends the transaction, whatever became of the COMMIT
   // A write on another member of the cluster has rolled back this transaction.
-  if (is_conflict(a)) co_return refusal::not_owner;
+  if (!a.unknown && is_conflict(a)) {
+    pool_.report_conflict(cause_of(a));
+    co_return refusal::not_owner;
+  }
+  c.drop();  // ends the transaction, whatever became of the COMMIT
   co_return in_doubt(a);
 }
 
@@ -211,8 +223,11 @@ lock_kind for_update() {
                         .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED",
                         .rows_first = sql::has_existing_rows(setup.options),
                         .uses = {.locks = true},
-                        .isolation = sql::isolation_clause(setup.options)}),
-            concerns{.row_locks = true, .one_server = true, .control_connections = true},
+                        .isolation = sql::isolation_level(setup.options)}),
+            concerns{.row_locks = true,
+                     .one_server = true,
+                     .control_connections = true,
+                     .limits_row_waits = !sql::has_existing_rows(setup.options)},
             [how = read_variant(setup)](const opening& o) {
               return std::make_unique<for_update_session>(o, how);
             });

@@ -41,7 +41,8 @@ std::unique_ptr<driver> stock_driver(const driver_setup& setup, bool has_transac
 }
 
 std::unique_ptr<driver> make_lockless(const driver_setup& setup, sql::stock_statement update) {
-  const concerns about{.waits_in_write = update == sql::stock_statement::sell};
+  const concerns about{.waits_in_write = update == sql::stock_statement::sell,
+                       .limits_row_waits = true};
   return stock_driver(
       setup, false, about, [update, stock = setup.stock.value_or(0)](const opening& o) {
         return std::make_unique<sql::lockless_rows<stock_session>>(o, update, stock);
@@ -54,11 +55,12 @@ layout with_stock(const driver_setup& setup, layout how) {
   if (!setup.stock) return how;
   how.columns += sql::stock_columns;
   how.uses.updates = true;
+  how.isolation = sql::isolation_level(setup.options);
   return how;
 }
 
 std::unique_ptr<driver> make_resource(const driver_setup& setup) {
-  return stock_driver(setup, true, {}, [](const opening& o) {
+  return stock_driver(setup, true, {.limits_row_waits = true}, [](const opening& o) {
     return std::make_unique<sql::guarded_rows<stock_session>>(o);
   });
 }

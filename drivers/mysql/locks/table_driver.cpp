@@ -11,6 +11,7 @@
 #include "drivers/mysql/inspection/inspector.hpp"
 #include "drivers/mysql/inspection/latency_causes.hpp"
 #include "drivers/mysql/inspection/privileges.hpp"
+#include "drivers/mysql/inspection/session_facts.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/stock.hpp"
 #include "harness/base/strings.hpp"
@@ -23,6 +24,7 @@ constexpr std::string_view settings_query =
     "SHOW VARIABLES WHERE Variable_name IN ('version','version_comment','tx_isolation',"
     "'transaction_isolation','innodb_flush_log_at_trx_commit','sync_binlog','log_bin',"
     "'innodb_rollback_on_timeout','innodb_deadlock_detect','innodb_buffer_pool_size',"
+    "'innodb_snapshot_isolation','wsrep_sync_wait','group_replication_consistency',"
     "'max_connections','thread_handling','wait_timeout','wsrep_on','wsrep_provider_version',"
     "'rpl_semi_sync_master_enabled','rpl_semi_sync_master_timeout',"
     "'rpl_semi_sync_master_wait_point','rpl_semi_sync_master_wait_for_slave_count',"
@@ -93,7 +95,13 @@ task<description> table_driver::prepare(loop& l, time_point deadline) {
   const time_point created_by = deadline + creating_within;
   co_await lifecycle_.create(l, deadline, created_by);
   if (table_.exists()) co_await wait_for_table_in_group(l, *way_, table_, created_by);
-  co_return co_await describe(l, optional_deadline(l, created_by));
+  description facts = co_await describe(l, optional_deadline(l, created_by));
+  const session_settings of_load = settings_for(table_);
+  const session_report session = co_await inspect_session(
+      l, way_->at(0), of_load, concerns_.limits_row_waits, optional_deadline(l, created_by));
+  facts.insert(facts.end(), session.facts.begin(), session.facts.end());
+  first_server_id_ = session.server_id;
+  co_return facts;
 }
 
 task<void> table_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
@@ -221,9 +229,13 @@ task<stock_totals> table_driver::count_stock(loop& l, time_point deadline) {
   co_await wait_for_group_writes(c, deadline);
   const answer a =
       co_await read_commit_counts(c, sql::stock_totals_query(table_.name(), stock_), deadline);
+  const answer id =
+      co_await select_on_writer(c, "SELECT @@server_id", optional_deadline(l, deadline));
   c.quit();
+  const bool is_known = !first_server_id_.empty() && !id.scalar().empty();
   const row sums = a.at(0, 3);
-  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2)};
+  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2),
+                         is_known && id.scalar() != first_server_id_};
 }
 
 std::vector<lock_kind> kinds() {

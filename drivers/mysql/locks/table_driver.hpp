@@ -23,6 +23,7 @@ struct concerns {
   bool user_locks = false;           // it calls GET_LOCK in a plain SELECT
   bool control_connections = false;  // one more per instance, which ends waits
   bool waits_in_write = false;       // its acquire commits, so its wait counts whole seconds
+  bool limits_row_waits = false;     // it sets innodb_lock_wait_timeout for each wait
 };
 
 class table_driver : public driver {
@@ -60,6 +61,7 @@ class table_driver : public driver {
   concerns concerns_;
   maker make_;
   std::uint64_t stock_;
+  std::string first_server_id_;  // as prepare() found it; empty if unknown
 };
 
 // Adds the columns of the stock if the job writes (stock.cpp).

@@ -60,7 +60,10 @@ task<outcome<answer>> table_session::ask(sql::pool<connector>& from, request r, 
   if (a.unknown) co_return in_doubt(a);
   if (a.done() || a.error == error_number::duplicate_key) co_return a;
   if (is_permanent(a.error)) throw no_server(sentence(c.where(), doing, a));
-  if (is_conflict(a)) co_return refusal::busy;
+  if (is_conflict(a)) {
+    pool_.report_conflict(cause_of(a));
+    co_return refusal::busy;
+  }
   if (a.error == error_number::error_during_commit) co_return in_doubt(a);
   co_return unavailable(cause_of(a));
 }
@@ -82,7 +85,10 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
 outcome<nothing> table_session::failed_write(connection& c, const answer& failed) const {
   if (failed.unknown) return in_doubt(failed);
   if (failed.error == error_number::lock_wait_timeout) return refusal::deadline;
-  if (is_conflict(failed)) return refusal::conflict;
+  if (is_conflict(failed)) {
+    pool_.report_conflict(cause_of(failed));
+    return refusal::conflict;
+  }
   if (is_permanent(failed.error)) throw no_server(sentence(c.where(), "update the stock", failed));
   if (is_for_another_server(failed.error)) c.drop();
   if (failed.error == error_number::error_during_commit) return in_doubt(failed);

@@ -6,35 +6,25 @@
 #include <array>
 #include <limits>
 
+#include "drivers/postgres/connection/overrides.hpp"
 #include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/connection/tables.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
-// Each with the first server version that has it.
-constexpr std::array<std::pair<std::string_view, int>, 5> server_timeouts{{
-    {"statement_timeout", 0},
-    {"lock_timeout", 0},
-    {"idle_in_transaction_session_timeout", 90600},
-    {"idle_session_timeout", 140000},
-    {"transaction_timeout", 170000},
-}};
-
 setting_values required_settings(const connection& c, const greeting& hello) {
   setting_values all = hello.settings;
-  all.emplace(default_isolation, "read committed");
-  std::erase_if(all, [](const auto& setting) { return setting.second == server_default; });
-  all.emplace("exit_on_error", "off");  // a wait that times out is an error
-  for (const auto& [name, since] : server_timeouts) {
-    if (c.server_version() >= since && disables_timeout(c, name)) all.emplace(name, "0");
+  for (const session_override& each : overrides) {
+    const auto since = static_cast<int>(whole_number(each.since).value_or(0));
+    if (each.at_login.empty() || c.server_version() < since) continue;
+    if (!each.is_timeout || disables_timeout(c, each.name)) all.emplace(each.name, each.at_login);
   }
   return all;
 }
 
 task<answer> greet_server(connection& c, const greeting& hello, time_point deadline) {
   setting_values wanted = required_settings(c, hello);
-  wanted.emplace("client_min_messages", "error");
   if (!hello.application_name.empty()) wanted.emplace("application_name", hello.application_name);
   std::vector<std::string> statements;
   for (const auto& [name, value] : wanted) statements.push_back(set_statement(c, name, value));

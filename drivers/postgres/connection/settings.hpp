@@ -15,8 +15,6 @@ namespace lockmark::postgres {
 using setting_values = std::map<std::string, std::string, std::less<>>;
 
 inline constexpr std::string_view default_isolation = "default_transaction_isolation";
-// As a value in a greeting, it keeps the server's setting.
-inline constexpr std::string_view server_default = "server";
 
 // What a lock adds to the setup of each connection.
 struct greeting {
@@ -30,9 +28,9 @@ struct greeting {
 // A run's sessions have this application_name, followed by the run's id.
 inline constexpr std::string_view application_name_prefix = "lockmark ";
 
-// Applies `hello`, disables the server's timeouts, and selects READ COMMITTED unless `hello` has an
-// isolation level. Behind a pooler nothing may outlast a transaction, so nothing is prepared, and
-// each transaction starts by setting the values that differ from the server's.
+// Applies `hello` and the table in overrides.hpp. Behind a pooler nothing may outlast a
+// transaction, so nothing is prepared, and each transaction starts by setting the values that
+// differ from the server's.
 task<answer> greet(connection& c, const greeting& hello, time_point deadline);
 
 // Whether greet() disables this timeout. It keeps a limit on holds that the user passes in libpq's

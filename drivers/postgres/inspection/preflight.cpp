@@ -104,16 +104,11 @@ void check_timeouts(run_check& check) {
 
 void check_isolation(run_check& check) {
   const std::string level = check.text("default_transaction_isolation");
+  if (check.about.sets_isolation) return;
   if (!check.about.writes || (level != "serializable" && level != "repeatable read")) return;
-  if (check.about.transactions) {
-    return check.warn(
-        fmt::format("default_transaction_isolation is {}, and the lock uses it unless "
-                    "options.isolation is set. At this level, clients must retry after error 40001",
-                    level));
-  }
   check.warn(
-      fmt::format("default_transaction_isolation is {}. lockmark uses read committed for its own "
-                  "sessions. Your application must do the same, or retry after error 40001",
+      fmt::format("default_transaction_isolation is {}. At this level, the server rejects "
+                  "conflicting transactions with error 40001, and an application must retry them",
                   level));
 }
 

@@ -3,6 +3,7 @@
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/server_settings.hpp"
+#include "drivers/postgres/connection/overrides.hpp"
 #include "drivers/postgres/local/postgres.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -53,22 +54,6 @@ constexpr auto postgres_dependencies = std::to_array<setting_dependency>({
     {"ssl_*", "ssl"},
 });
 
-// Keep these in step with connection/settings.cpp.
-constexpr auto postgres_overrides = std::to_array<session_override>({
-    {"default_transaction_isolation", "read committed",
-     "postgres/advisory* postgres/unique_key postgres/lease_row"},
-    {"statement_timeout lock_timeout", "0 or the job's wait", "postgres/*"},
-    {"idle_in_transaction_session_timeout transaction_timeout", "0", "postgres/*"},
-    {"idle_session_timeout", "0", "postgres/*", "postgres-pgbouncer"},
-    {"client_min_messages", "error", "postgres/*", "postgres-pgbouncer"},
-    {"exit_on_error", "off", "postgres/*"},
-});
-
-constexpr auto postgres_options = std::to_array<option_override>({
-    {"default_transaction_isolation", "isolation", "postgres/*"},
-    {"synchronous_commit", "synchronous_commit", "postgres/*"},
-});
-
 }  // namespace
 
 const setting_rules postgres_setting_rules{
@@ -85,7 +70,6 @@ const setting_rules postgres_setting_rules{
     .need_replicas =
         "hot_standby_feedback max_standby_* wal_receiver_* wal_sender_* recovery_min_*",
     .dependencies = postgres_dependencies,
-    .overrides = postgres_overrides,
-    .options = postgres_options};
+    .overrides = postgres::overrides};
 
 }  // namespace lockmark::local

@@ -138,8 +138,9 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
       a.sqlstate == state::lock_not_available ||
       (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
   if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
-  if (!a.unknown && a.sqlstate == state::deadlock && r.joins) return refusal::deadlock;
-  if (!a.unknown && is_conflict(a.sqlstate)) return refusal::busy;
+  if (!a.unknown && a.sqlstate == state::lock_not_available) return refusal::busy;
+  if (report_conflict(a))
+    return a.sqlstate == state::deadlock && r.joins ? refusal::deadlock : refusal::busy;
   pool_.report(sentence(c.where(), "acquire a lock", a));
   if (a.unknown) return *a.unknown;
   if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "acquire a lock", a));
@@ -180,7 +181,7 @@ task<outcome<nothing>> bound_session::release(request r) {
 // A connection without an answer is cut: the server then frees the lock when it notices.
 outcome<nothing> bound_session::judge_release(connection& c, const answer& a) const {
   // A serializable transaction can be rolled back at its COMMIT.
-  if (!a.unknown && lock_.in_transaction && is_conflict(a.sqlstate)) {
+  if (lock_.in_transaction && report_conflict(a)) {
     c.wait_limit_ms = 0;
     return refusal::not_owner;
   }

@@ -62,22 +62,8 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
         fmt::format("INSERT INTO {} (name) VALUES ($1) ON CONFLICT DO NOTHING RETURNING {}",
                     rows.name(), column)};
   }
-  if (const std::string level = sql::isolation_clause(setup.options); !level.empty()) {
-    how->begin.sql += " " + level;
-  }
   how->judge = skips ? is_row_not_skipped : is_row_locked;
   return how;
-}
-
-// The level is also a setting, because behind a pooler other settings precede BEGIN, which can then
-// no longer change it.
-setting_values row_lock_settings(const option_values& options) {
-  setting_values all = writing_settings(options);
-  const auto given = options.find("isolation");
-  std::string level(given == options.end() ? server_default : given->second);
-  std::ranges::replace(level, '_', ' ');
-  all.emplace(default_isolation, std::move(level));
-  return all;
 }
 
 }  // namespace
@@ -109,7 +95,7 @@ lock_kind for_update() {
         const auto locks = row_lock(setup, table{setup.run_names, how});
         return std::make_unique<lock_driver>(
             setup, how, concerns{.transactions = true, .writes = true},
-            greeting{.settings = row_lock_settings(setup.options), .prepared = locks->prepared()},
+            greeting{.settings = writing_settings(setup.options), .prepared = locks->prepared()},
             [locks](const opening& o) { return std::make_unique<bound_session>(o, *locks); });
       },
       .needs_rows = sql::has_existing_rows,

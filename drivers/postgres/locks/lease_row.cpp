@@ -80,7 +80,8 @@ task<outcome<grant>> lease_session::hold(request r, const statement& what, std::
   const time_point until = loop_.now() + r.lease;
   const std::string lease_us = fmt::format("{}", r.lease / std::chrono::microseconds{1});
   const step s = execution(what, keep_name(r, words_.rows.key(r.key)), owner(r), lease_us);
-  const outcome<answer> end = co_await ask(r, s, doing);
+  task<outcome<answer>> call = &what == &words_.renew ? insist(r, s, doing) : ask(r, s, doing);
+  const outcome<answer> end = co_await std::move(call);
   if (!end.done()) co_return end.without_value<grant>();
   if (end.value().empty()) co_return otherwise;
   co_return grant{.token = end.value().at(0, 1).number(0), .valid_until = until};
@@ -99,7 +100,7 @@ lock_kind lease_row() {
       .topologies = every_topology,
       .algorithm = "ShedLock's INSERT ... ON CONFLICT DO UPDATE, pglock's sequence",
       .cost = {2, 2},
-      .options = {commit_option},
+      .options = {commit_option, sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "lease_row",
                          .columns =

@@ -8,16 +8,29 @@
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/inspection/cleanup.hpp"
 #include "drivers/postgres/inspection/server_facts.hpp"
+#include "drivers/postgres/inspection/session_facts.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "drivers/sql/options.hpp"
 #include "drivers/sql/stock.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::postgres {
 
+namespace {
+
+// A promotion starts a new timeline, but a restart does not.
+constexpr const char* timeline_query = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+
+}  // namespace
+
 setting_values writing_settings(const option_values& options) {
-  const std::string& commit = options.at("synchronous_commit");
-  if (commit == "server") return {};
-  return {{"synchronous_commit", commit}};
+  setting_values all;
+  const std::string commit = found_in(options, "synchronous_commit");
+  if (!commit.empty() && commit != "server") all.emplace("synchronous_commit", commit);
+  // BEGIN could not set the level behind a pooler, because other settings precede it there.
+  if (std::string level = sql::isolation_level(options); !level.empty())
+    all.emplace(default_isolation, std::move(level));
+  return all;
 }
 
 lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello,
@@ -31,6 +44,7 @@ lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, 
       make_(std::move(make)),
       stock_(setup.stock.value_or(0)) {
   hello_.application_name = fmt::format("{}{}", application_name_prefix, run_);
+  concerns_.sets_isolation = hello_.settings.contains(default_isolation);
   control_hello_ = {.settings = hello_.settings, .application_name = hello_.application_name};
 }
 
@@ -47,7 +61,10 @@ task<description> lock_driver::prepare(loop& l, time_point deadline) {
   co_await c.connect(deadline);
   const time_point checked_by = deadline + creating_within / 4;
   description facts = co_await describe_server(c, checked_by);
+  const description session = co_await describe_session(c, checked_by);
+  facts.insert(facts.end(), session.begin(), session.end());
   if (table_.exists()) {
+    first_timeline_ = co_await c.try_value(timeline_query, checked_by);
     co_await check_publications(c, checked_by);
     created_on_ = co_await c.server_identity(checked_by);
     co_await create(c, deadline + creating_within);
@@ -148,8 +165,11 @@ task<stock_totals> lock_driver::count_stock(loop& l, time_point deadline) {
   co_await connect_patiently(l, c, deadline);
   const answer a = co_await c.try_query(sql::stock_totals_query(table_.name(), stock_), deadline);
   if (!a.done()) throw no_server(sentence(c.link().where(), "count the stock", a));
+  const std::string timeline = co_await c.try_value(timeline_query, deadline);
+  const bool is_known = !first_timeline_.empty() && !timeline.empty();
   const row sums = a.at(0, 3);
-  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2)};
+  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2),
+                         is_known && timeline != first_timeline_};
 }
 
 task<void> lock_driver::wipe(loop& l, time_point deadline) {

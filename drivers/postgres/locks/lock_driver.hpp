@@ -59,6 +59,7 @@ class lock_driver : public driver {
   greeting control_hello_;  // without the lock's statements
   maker make_;
   std::uint64_t stock_;
+  std::string first_timeline_;  // as prepare() found it; empty if unknown
   // Used only by prepare() and wipe(), which never overlap.
   creation created_ = creation::unknown;
   std::string created_on_;  // the server's identity

@@ -65,9 +65,17 @@ task<outcome<answer>> lock_session::ask(sql::pool<connector>& from, request r, s
   co_return refusal::unavailable;
 }
 
+task<outcome<answer>> lock_session::insist(request r, step s, std::string_view doing) {
+  while (true) {
+    outcome<answer> end = co_await ask(r, s, doing);
+    if (!end.refused(refusal::busy) || loop_.now() >= r.answer_by()) co_return end;
+    r = r.follow_up();
+  }
+}
+
 task<outcome<nothing>> lock_session::change(request r, step s, std::string_view doing,
                                             refusal none) {
-  const outcome<answer> end = co_await ask(r, s, doing);
+  const outcome<answer> end = co_await insist(r, s, doing);
   if (end.refused(refusal::busy)) co_return refusal::unavailable;
   if (!end.done()) co_return end.without_value<nothing>();
   if (end.value().affected() == 0) co_return none;
@@ -101,10 +109,16 @@ void lock_session::send_limited_locally(connection& c, const request& r, const s
   c.send({step{begin}, execution(set_limit), main, execution(lift_limit)});
 }
 
+bool lock_session::report_conflict(const answer& failed) const {
+  if (failed.unknown || !is_conflict(failed.sqlstate)) return false;
+  pool_.report_conflict(fmt::format("error {}: {}", failed.sqlstate, failed.text));
+  return true;
+}
+
 outcome<nothing> lock_session::failed_write(connection& c, const answer& failed) const {
   c.wait_limit_ms = 0;  // rolled back with the statement
   if (!failed.unknown && failed.sqlstate == state::query_canceled) return refusal::deadline;
-  if (!failed.unknown && is_conflict(failed.sqlstate)) return refusal::conflict;
+  if (report_conflict(failed)) return refusal::conflict;
   const std::string why = sentence(c.where(), "update the stock", failed);
   pool_.report(why);
   if (failed.unknown) return *failed.unknown;

@@ -41,7 +41,14 @@ class lock_session : public session {
     return ask(pool_, r, s, doing);
   }
 
-  // The same for a change of rows: refused as `none` if there were no such rows, as unavailable if
+  // The same for a holder's statement. Above read committed, the server may reject it with error
+  // 40001, and expects the client to send it again.
+  task<outcome<answer>> insist(request r, step s, std::string_view doing);
+
+  // Reports the error and returns true if the statement lost to a concurrent transaction.
+  bool report_conflict(const answer& failed) const;
+
+  // insist() for a change of rows: refused as `none` if there were no such rows, as unavailable if
   // others were in its way.
   task<outcome<nothing>> change(request r, step s, std::string_view doing, refusal none);
 

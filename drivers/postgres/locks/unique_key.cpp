@@ -104,7 +104,8 @@ lock_kind unique_key() {
                    .help = "the age at which a background task deletes a lock's row, even if the "
                            "lock is still held",
                    .accepts = sql::accepts_sweep},
-                  commit_option},
+                  commit_option,
+                  sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "unique_key",
                          .columns = ", owner text NOT NULL, taken_at timestamptz NOT NULL",
