@@ -124,6 +124,7 @@ class action_finder {
 
   void check_job(const config::job& job) {
     check_trace(job.trace_file);
+    if (!job.resource_target.empty()) check_target(job.resource_target);
     for (const auto& [name, value] : job.options) {
       if (name == "command") add("run", value);
       if (name == "client") add("run the adapter", value);
@@ -145,7 +146,7 @@ class action_finder {
 
   // KEY=A,B,C. The other keys are harmless, and some of them are not job keys.
   void check_sweep(const std::string& sweep) {
-    if (!matches_any("options* faults* trace*", sweep)) return;
+    if (!matches_any("options* faults* trace* resource*", sweep)) return;
     const std::string key = sweep.substr(0, sweep.find('=') + 1);
     for (const std::string_view value : split(std::string_view(sweep).substr(key.size()), ',')) {
       check_setting(key + std::string(value));

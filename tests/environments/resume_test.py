@@ -99,6 +99,9 @@ class Quick(ResumeCase):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         host = f"127.0.0.1:{listener.getsockname()[1]}"
         secret_url = f"redis://{host}?password-env=TOKEN"
+        rows_url = f"mysql://app@{host}/db?password-env=TOKEN"
+        (self.path / "writes.yaml").write_text(
+            JOB + f"resource: {{write: locked, target: '{rows_url}'}}")
         (self.path / "evil.yaml").write_text(JOB + "faults: [{do: run, at: 0s, command: touch ran}]")
         (self.path / "targets.yaml").write_text(f"a: {secret_url}\n")
         (self.path / "lock.py").write_text("open('ran', 'w')\n")
@@ -114,6 +117,9 @@ class Quick(ResumeCase):
                 ("--listen=127.0.0.1:0", "agents that join at 127.0.0.1:0"),
                 (f"--on={secret_url}", secret_url),
                 (f"--set=options.server={secret_url}", secret_url),
+                (f"--set=resource.target={rows_url}", rows_url),
+                (f"--sweep=resource.target=local:mysql,{rows_url}", rows_url),
+                ("--scenarios=writes.yaml", rows_url),
                 ("--trace=lock.py", "read the trace lock.py"),
                 ("--targets=targets.yaml", secret_url),
                 (f"--on=redis://user@{host}", "the output of your password command"),
