@@ -85,7 +85,12 @@ std::uint64_t most_clients_for(const config::job& job, bool is_local) {
   const connection_mode& mode = job.connections;
   const bool shares = mode.is_shared() || (mode == connection_mode{} &&
                                            backends::of<&backend::shares_connection>(job.lock));
-  const bool has_all_connections = shares || (mode.is_pool() && mode.pool_size <= job.clients);
+  const bool is_pooled = mode.is_pool() && mode.pool_size <= job.clients;
+  const bool has_all_connections = shares || is_pooled;
+  // Without a pool, each client has its own connection to the rows.
+  const bool has_local_rows =
+      job.resource_target.empty() ? is_local : job.resource_target.starts_with("local:");
+  if (job.writes() && !has_local_rows && !is_pooled) return first_peak_clients;
   const bool is_built_in = backend_of(job.lock) != "exec";
   return is_local || (is_built_in && has_all_connections && job.work == work_pool::none)
              ? most_peak_clients

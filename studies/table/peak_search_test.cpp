@@ -86,5 +86,18 @@ TEST(peak_search, opens_no_further_connections_to_the_server_of_a_user) {
   EXPECT_EQ(most("redis/lua", "shared"), 1024U);
 }
 
+TEST(peak_search, opens_no_further_connections_to_the_database_of_a_user) {
+  const auto most = [](const std::string& rows, const std::string& connections) {
+    return most_clients_for(
+        config::parse_job("load: {instances: 4, clients: 16}\nstop: {duration: 1s}", "job",
+                          {"lock=redis/lua", "resource.write=locked", "resource.target=" + rows,
+                           "connections=" + connections}),
+        true);
+  };
+  EXPECT_EQ(most("mysql://127.0.0.1/app", "auto"), 64U);
+  EXPECT_EQ(most("mysql://127.0.0.1/app", "pool(4)"), 1024U);
+  EXPECT_EQ(most("local:mysql", "auto"), 1024U);
+}
+
 }  // namespace
 }  // namespace lockmark::cli
