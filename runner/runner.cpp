@@ -220,16 +220,21 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
 }
 
 executed runner::execute_unless_silent(resolved_target& where, run_request request) {
-  if (where.own) return execute_with_enough_clients(where, std::move(request));
+  const resolved_target* const rows = request.resource;
+  if (where.own && (rows == nullptr || rows->own)) {
+    return execute_with_enough_clients(where, std::move(request));
+  }
+  // Either target may be the silent one, so a failure counts only for the same pair.
+  const std::string urls = rows == nullptr ? where.url : where.url + " " + rows->url;
   const config::job job = request.job;
-  silent_.check(where.url, job);
+  silent_.check(urls, job);
   const time_point since = now();
   try {
     executed done = execute_with_enough_clients(where, std::move(request));
-    silent_.note_reached(where.url, job);
+    silent_.note_reached(urls, job);
     return done;
   } catch (const no_server& e) {
-    silent_.note_failure(where.url, job, e.what(), now() - since);
+    silent_.note_failure(urls, job, e.what(), now() - since);
     throw;
   }
 }

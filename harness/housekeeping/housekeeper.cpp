@@ -93,6 +93,13 @@ task<void> housekeeper::first_round() {
   co_await round_done_.wait();
 }
 
+task<void> housekeeper::check_quota_now() {
+  if (!admin_) co_return;
+  co_await take_turn();
+  co_await check_quota();
+  end_turn();
+}
+
 task<void> housekeeper::inspect_again(bool has_lock_failed) {
   if (!admin_) co_return;
   co_await take_turn();

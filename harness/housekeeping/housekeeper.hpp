@@ -40,6 +40,8 @@ class housekeeper {
   void start(time_point first);
   // Brings the first heartbeat and quota check forward and waits for them. Call it at most once.
   task<void> first_round();
+  // Updates stop_reason() at once, for work that could use up a quota between two regular checks.
+  task<void> check_quota_now();
   // Inspects the cluster after the work, thoroughly unless a recent call found nothing wrong.
   task<void> inspect_again(bool has_lock_failed);
   // Starts no further calls, so that finish() need not wait for one.

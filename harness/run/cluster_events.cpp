@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <optional>
 
 #include "harness/base/lists.hpp"
@@ -69,13 +70,22 @@ bool begins_a_split(const housekeeping::cluster_change& change,
          });
 }
 
+message failover_as_cause(const result& r, const housekeeping::cluster_change& change) {
+  return {"cause_failover",
+          {fmt::format("{:.1f}", seconds_into_window(r, change.before)), change.what.values.at(0),
+           change.what.values.at(1)}};
+}
+
+bool has_split(const std::vector<housekeeping::cluster_change>& changes) {
+  return std::ranges::count(changes, "split_target", &housekeeping::cluster_change::kind) > 0;
+}
+
 std::optional<message> cause_of_violations(
     const result& r, const std::vector<housekeeping::cluster_change>& changes) {
   if (r.violations() == 0) return std::nullopt;
   const std::optional<time_point> first = first_overlap(r);
-  const auto is_split = [](const auto& change) { return change.kind == "split_target"; };
   // A balancer may send few connections to its second server, so a split can be noticed late.
-  if (std::ranges::any_of(changes, is_split)) return message{"cause_split", {}};
+  if (has_split(changes)) return message{"cause_split", {}};
   if (std::ranges::any_of(r.faults, [](const fault_finding& f) { return f.violations > 0; })) {
     return std::nullopt;
   }
@@ -85,9 +95,7 @@ std::optional<message> cause_of_violations(
     if (change.kind != "failover") continue;
     const time_point until = change.before + std::max(failover_aftermath, r.job.lease);
     if (first && (*first < change.after - failover_lead || *first > until)) continue;
-    return message{"cause_failover",
-                   {fmt::format("{:.1f}", seconds_into_window(r, change.before)),
-                    change.what.values.at(0), change.what.values.at(1)}};
+    return failover_as_cause(r, change);
   }
   if (r.cluster.unproven.empty() || !r.job.faults.empty()) return std::nullopt;
   return message{"cause_unproven", {r.cluster.unproven}};
@@ -110,10 +118,10 @@ void note_unexplained_reconnections(result& r) {
   if (std::ranges::count(r.preflight, doubt) == 0) r.preflight.push_back(doubt);
 }
 
-}  // namespace
-
-void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
-                         const std::vector<faults::infliction>& injected, bool is_still_split) {
+// Adds the changes that the job did not cause to the events and marks, and returns them.
+std::vector<housekeeping::cluster_change> record_unplanned(
+    result& r, const std::vector<housekeeping::cluster_change>& changes,
+    const std::vector<faults::infliction>& injected, bool is_still_split) {
   std::vector<housekeeping::cluster_change> unplanned;
   for (const housekeeping::cluster_change& change : changes) {
     if (is_caused_by_job(change, r.job, injected)) continue;
@@ -125,18 +133,52 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
     const std::string text = fmt::format("{} (noticed at {:.1f} s)", text_of(change.what), until_s);
     r.marks.push_back({from_s, until_s - from_s, change.kind, text, false});
   }
+  if (!unplanned.empty()) std::ranges::stable_sort(r.marks, {}, &mark::at_s);
+  return unplanned;
+}
+
+}  // namespace
+
+void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
+                         const std::vector<faults::infliction>& injected, bool is_still_split) {
+  const auto unplanned = record_unplanned(r, changes, injected, is_still_split);
   if (changes.empty() && r.job.faults.empty() && r.how == ending::complete) {
     note_unexplained_reconnections(r);
   }
   r.cluster.cause = cause_of_violations(r, unplanned);
-  if (unplanned.empty()) return;
-  std::ranges::stable_sort(r.marks, {}, &mark::at_s);
-  const bool was_split =
-      std::ranges::count(unplanned, "split_target", &housekeeping::cluster_change::kind) > 0;
-  if (!is_still_split && !was_split) return;
+  if (unplanned.empty() || (!is_still_split && !has_split(unplanned))) return;
   // That message blames the client for locks that another server has.
   erase_findings(r.shortfalls, finding_type::locks_not_held);
   r.shortfalls.push_back({"split_results", {}});
+}
+
+void add_resource_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
+                          const std::vector<faults::infliction>& injected, bool is_still_split) {
+  std::vector<housekeeping::cluster_change> named = changes;
+  for (housekeeping::cluster_change& change : named) {
+    std::vector<std::string>& values = change.what.values;
+    if (change.kind == "failover") {
+      change.what = {"failover_of_part", {values.at(0), values.at(1), "resource.target"}};
+    } else {
+      change.what = {change.kind == "read_only" ? "resource_read_only" : "resource_split", values};
+    }
+  }
+  // Of the job's faults, only a user's command can reach these servers.
+  std::vector<faults::infliction> commands;
+  std::ranges::copy_if(injected, std::back_inserter(commands),
+                       [](const faults::infliction& f) { return f.kind == "run_command"; });
+  const auto unplanned = record_unplanned(r, named, commands, is_still_split);
+  if (unplanned.empty()) return;
+  const bool needs_cause =
+      !r.cluster.cause && r.found.lost_updates > 0 && r.violations() == r.found.lost_updates;
+  const auto failover =
+      std::ranges::find(unplanned, "failover", &housekeeping::cluster_change::kind);
+  if (is_still_split || has_split(unplanned)) {
+    r.shortfalls.push_back({"resource_split_results", {}});
+    if (needs_cause) r.cluster.cause = message{"cause_resource_split", {}};
+  } else if (needs_cause && failover != unplanned.end()) {
+    r.cluster.cause = failover_as_cause(r, *failover);
+  }
 }
 
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,

@@ -14,6 +14,11 @@ namespace lockmark::run {
 void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
                          const std::vector<faults::infliction>& injected, bool is_still_split);
 
+// The same for a resource.target on other servers, whose changes can explain only lost updates.
+// Call it after add_cluster_changes().
+void add_resource_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
+                          const std::vector<faults::infliction>& injected, bool is_still_split);
+
 // Removes lockmark's own requests from the command counts: housekeeping rounds and readings of
 // the counters.
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,

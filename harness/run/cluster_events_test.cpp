@@ -49,6 +49,18 @@ TEST(cluster_events, a_failover_is_blamed_only_for_holds_within_their_lease) {
   EXPECT_EQ(r.cluster.cause.value_or("").id, "cause_failover");
 }
 
+TEST(cluster_events, a_failover_of_the_resource_explains_lost_updates_but_no_overlap) {
+  result r = complete_result();
+  r.found.lost_updates = r.found.certain_violations = 1;
+  add_resource_changes(r, {change_of_kind("failover")}, {}, false);
+  EXPECT_THAT(text_of(r.cluster.events.at(0).what), HasSubstr("resource.target"));
+  EXPECT_FALSE(r.cluster.cause);
+  r.found.certain_violations = 0;
+  add_resource_changes(r, {change_of_kind("failover")}, {}, false);
+  EXPECT_EQ(r.cluster.cause.value_or("").id, "cause_failover");
+  EXPECT_THAT(r.shortfalls, IsEmpty());
+}
+
 TEST(cluster_events, reconnections_without_a_cause_leave_the_cluster_unproven) {
   result r = complete_result();
   add_cluster_changes(r, {}, {}, false);

@@ -24,7 +24,6 @@ using namespace std::chrono_literals;
 
 constexpr duration tick_length = 10ms;
 constexpr duration punctual = 500us;
-constexpr duration farewell_within = 500ms;
 constexpr duration checking_after_interrupt = 1s;
 constexpr int ticks_per_collection = 4;
 constexpr int ticks_per_progress = 20;
@@ -33,12 +32,6 @@ constexpr int ticks_per_warmup_sample = 10;
 constexpr int longest_warmup = 3;
 // The throughput must be level for as long as the requested warm-up, up to this time.
 constexpr duration longest_level_time = 15s;
-
-// Some backends remove each key with a request of its own.
-duration wipe_timeout(const config::job& job) {
-  const auto keys = static_cast<std::int64_t>(job.key_count());
-  return cleaning_within + std::min<duration>(keys / 2000 * 1s, 5min);
-}
 
 std::vector<std::uint32_t> hottest_keys(const trace::summary& replayed, const config::job& job) {
   std::vector<std::uint32_t> keys;
@@ -110,12 +103,9 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       blocks_(std::move(blocks)),
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, timed_faults(s.job), s.injector),
-      housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
-      resource_keeper_(l, s.resource.make_admin && !s.resource.shares_server
-                              ? s.resource.make_admin(l)
-                              : nullptr),
       stages_(config::stages_of(s.job).stages, s.job.shortest_wait()),
       cpu_meter_(cpu_meter_for(s, workers)) {
+  add_targets();
   start_collecting();
 }
 
@@ -148,8 +138,7 @@ task<void> run_controller::conduct(result& r) {
     if (!again) break;
     failure = co_await run_block(r);
   }
-  co_await close(
-      r, may_have_created_ ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within));
+  co_await close(r);
   co_await end_the_stuck(r);
   if (failure && window_.start_ns.load() == window::never) {
     housekeeping::rethrow_with(failure, leftovers_);
@@ -169,7 +158,6 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     co_await measure(r);
   } catch (const std::exception& e) {
     failure = std::current_exception();
-    may_have_created_ |= dynamic_cast<const unanswered_change*>(&e) != nullptr;
     r.how = ending::failed;
     r.why = e.what();
   }
@@ -182,7 +170,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     co_await count_on_server(r);
     if (job_.writes()) co_await count_stock(r);
     draw_conclusions(r);
-    co_await check_cluster(r);
+    co_await check_clusters(r);
     co_await check_progress(r);
     const features expiry = setup_.external.value_or(external_client{}).assumed_expiry;
     judge_unserved(r, progress_rules(r, setup_.lock, expiry));
@@ -243,8 +231,7 @@ task<void> run_controller::next_tick() {
 }
 
 bool run_controller::must_stop_warming_up() const {
-  return interrupts() > 0 || server_is_lost() || !load_failure().empty() ||
-         !housekeeper_.stop_reason().empty() || !resource_keeper_.stop_reason().empty();
+  return interrupts() > 0 || server_is_lost() || !load_failure().empty() || !stop_reason().empty();
 }
 
 // At least as long as requested, and then until the throughput has settled. Stages, traces, bursts
@@ -256,7 +243,7 @@ task<void> run_controller::warm_up(result& r) {
   resources_.load_begins(server_before_);
   logged_before_ = size_of_log(setup_.client_log);
   watch_->begin(went_, server_before_, resources_);
-  housekeeper_.restart_round_count();
+  lock_keeper().restart_round_count();
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
   const bool starts_at_once = job_.warmup == duration{} && setup_.pacer == nullptr;
   const bool is_fixed =
@@ -409,8 +396,7 @@ bool run_controller::must_end(result& r) const {
   if (interrupts() > 0) {
     r.end_as(ending::interrupted, "interrupted before the measurement was complete");
   }
-  for (const std::string& why : {load_failure(), own_trouble(), faults_.failure(),
-                                 housekeeper_.stop_reason(), resource_keeper_.stop_reason()}) {
+  for (const std::string& why : {load_failure(), own_trouble(), faults_.failure(), stop_reason()}) {
     if (!why.empty()) r.end_as(ending::failed, why);
   }
   if (server_is_lost()) {

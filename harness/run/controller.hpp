@@ -5,6 +5,7 @@
 // follow: the load ends, the sessions close, the server is wiped, and the measurements count.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,6 +14,7 @@
 #include "harness/check/guard_replay.hpp"
 #include "harness/faults/schedule.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
+#include "harness/housekeeping/limits.hpp"
 #include "harness/load/driver_calls.hpp"
 #include "harness/load/worker_pool.hpp"
 #include "harness/measure/cpu_meter.hpp"
@@ -37,6 +39,46 @@ class run_controller {
   task<void> conduct(result& r);
 
  private:
+  // A driver that keeps data of the run on a target, and the housekeeper of that target.
+  struct run_target {
+    run_target(loop& l, driver& its_data, std::string its_url, std::unique_ptr<server_admin> admin)
+        : data(its_data), url(std::move(its_url)), keeper(l, std::move(admin)) {}
+
+    // Adds the job key to a sentence about the second target. An empty one stays empty.
+    std::string named(const std::string& sentence) const;
+    // Only the lock's server can end a run as lost.
+    bool is_lost(const result& r) const { return r.how == ending::server_lost && !is_second; }
+
+    driver& data;
+    std::string url;                   // redacted
+    housekeeping::housekeeper keeper;  // does nothing for rows on the lock's target
+    demand load;
+    housekeeping::stand_in_maker stand_in;
+    bool is_external = false;
+    bool is_temporary = false;
+    bool is_second = false;  // a resource.target that is not the lock's target
+    bool began_preparing = false;
+    bool may_have_created = false;
+  };
+
+  // An adapter may compile a project or start a framework. Its driver has shorter limits for that,
+  // and names the cause when they pass.
+  static duration time_to_start(bool is_external) {
+    return is_external ? std::chrono::minutes{4} : duration{};
+  }
+
+  void add_targets();
+  housekeeping::housekeeper& lock_keeper() { return targets_.front().keeper; }
+  task<description> prepare(run_target& t, result& r);
+  void accept_findings(const std::vector<finding>& found, result& r) const;
+  task<void> load_rows(run_target& t);
+  // Why the run must stop to protect one of its targets; empty if it can continue.
+  std::string stop_reason() const;
+  task<void> check_clusters(result& r);
+  task<bool> blame_split(result& r);
+  task<void> clean_up(run_target& t, result& r);
+  void report_leftovers(result& r, const std::string& warning);
+
   template <class Call>
   void pass_on(Call call);
   void start_collecting();
@@ -44,13 +86,7 @@ class run_controller {
   task<bool> wait_for_next_block(const result& r);
   task<void> rewind(result& r);
   task<void> begin(result& r);
-  task<void> look_ahead(result& r);
-  void accept_findings(const std::vector<finding>& found, result& r) const;
-  task<void> load_rows(driver& into);
   task<void> prepare_resource(result& r);
-  task<void> count_stock(result& r);
-  task<void> wipe_resource(result& r, duration within);
-  void report_leftovers(result& r, const std::string& warning);
   task<void> probe(result& r);
   task<void> measure_floor(result& r);
   task<void> open();
@@ -76,12 +112,10 @@ class run_controller {
   task<void> ask_lost_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
   task<void> discount_housekeeping(result& r, std::uint64_t rounds);
-  task<void> check_cluster(result& r);
-  task<bool> blame_split(result& r);
+  task<void> count_stock(result& r);
   task<void> check_progress(result& r);
-  task<void> close(result& r, duration wipe_within);
+  task<void> close(result& r);
   task<void> end_workers(result& r);
-  task<void> wipe(result& r, duration within);
   task<void> end_the_stuck(result& r);
   task<void> next_tick();
   void run_tick(phase now, time_point since);
@@ -106,19 +140,15 @@ class run_controller {
   const block_hooks blocks_;
   driver_calls calls_;
   faults::schedule faults_;
-  housekeeping::housekeeper housekeeper_;
-  housekeeping::housekeeper resource_keeper_;
+  std::deque<run_target> targets_;  // the lock, and then the rows if they have a driver
   stage_meter stages_;
   std::optional<cpu_meter> cpu_meter_;               // unset if this machine cannot be judged
   std::optional<check::guard_replay> guard_replay_;  // if the pool has no register for the job
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;
   stats::random_source jitter_{0x6a09e667};
-  bool began_preparing_ = false;
-  bool may_have_created_ = false;  // data on the servers
-  std::string leftovers_;          // the warning, if wiping them failed
-  bool may_have_rows_ = false;     // on the resource
-  stock_totals stock_before_;      // of earlier blocks
+  std::string leftovers_;      // the warning, if wiping the run's data failed
+  stock_totals stock_before_;  // of earlier blocks
   bool probe_failed_ = false;
   bool pool_started_ = false;
   bool load_began_ = false;

@@ -6,12 +6,10 @@
 #include <utility>
 
 #include "harness/base/interrupts.hpp"
-#include "harness/base/process.hpp"
-#include "harness/faults/injector.hpp"
+#include "harness/external_session.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/run/controller.hpp"
-#include "harness/run/demand.hpp"
 #include "harness/run/lock_probe.hpp"
 
 namespace lockmark::run {
@@ -21,46 +19,28 @@ using namespace std::chrono_literals;
 
 constexpr duration first_contact_within = housekeeping::contact_timeout;
 
-// An adapter may compile a project or start a framework. Its driver has shorter limits for that,
-// and names the cause when they pass.
-duration time_to_start(const setup& s) {
-  return s.external ? 4min : duration{};
-}
-
 }  // namespace
 
 // Steps before the load. An exception here leaves nothing to report.
 task<void> run_controller::begin(result& r) {
-  co_await housekeeper_.check_target(setup_.external.has_value());
-  began_preparing_ = true;
-  const time_point by = loop_.now() + first_contact_within;
-  // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
-  housekeeper_.start(by + 500ms);
-  const time_point prepared_by = by + creating_within + time_to_start(setup_);
-  r.server_is = co_await calls_.wait_for(setup_.behind.prepare(loop_, by), prepared_by, "prepare");
-  may_have_created_ = true;
-  co_await look_ahead(r);
+  r.server_is = co_await prepare(targets_.front(), r);
   if (job_.writes()) co_await prepare_resource(r);
-  if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows(setup_.behind);
+  if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows(targets_.front());
   if (setup_.probe != nullptr && setup_.lock.rows != row_place::only_rows) co_await probe(r);
   if (probe_failed_) co_return;
   if (setup_.measure_floor) co_await measure_floor(r);
   co_await open();
 }
 
-task<void> run_controller::load_rows(driver& into) {
-  constexpr std::uint64_t rows_per_call = 25'000;
-  const std::uint64_t rows = setup_.keys.size();
-  const time_point since = loop_.now();
-  for (std::uint64_t from = 0; from < rows && interrupts() == 0; from += rows_per_call) {
-    if (!housekeeper_.stop_reason().empty()) throw usage_error(housekeeper_.stop_reason());
-    watch_->look(phase::loading, std::chrono::duration<double>(loop_.now() - since).count(),
-                 static_cast<double>(from) / static_cast<double>(rows));
-    const auto until = static_cast<std::uint32_t>(std::min(rows, from + rows_per_call));
-    const time_point by = loop_.now() + creating_within;
-    co_await calls_.wait_for(into.load_rows(loop_, static_cast<std::uint32_t>(from), until, by), by,
-                             "load_rows");
+task<void> run_controller::prepare_resource(result& r) {
+  r.rows.server = r.server_is;
+  if (setup_.resource.rows == nullptr) co_return;
+  if (job_.write == config::write_mode::fenced && setup_.lock.takes_any_option &&
+      !declared_in(r.server_is).has.has(feature::fencing_token)) {
+    throw usage_error("resource.write: fenced needs fencing tokens, but this client declares none");
   }
+  r.rows.server = co_await prepare(targets_.back(), r);
+  if (setup_.keys.is_large()) co_await load_rows(targets_.back());
 }
 
 task<void> run_controller::probe(result& r) {
@@ -71,7 +51,8 @@ task<void> run_controller::probe(result& r) {
   probe_record& record = *setup_.probe;
   const bool is_needed = !record.is_final;
   if (is_needed) {
-    const time_point by = loop_.now() + lock_probe_within + time_to_start(setup_);
+    const time_point by =
+        loop_.now() + lock_probe_within + time_to_start(setup_.external.has_value());
     auto probing = probe_lock(loop_, setup_, r.server_is);
     probe_finding found = co_await calls_.wait_for(std::move(probing), by, "lock probe");
     // The load's adapters would start after the interrupt, which then could not end their start.
@@ -87,7 +68,7 @@ task<void> run_controller::probe(result& r) {
     r.started_wall_ns = wall_time_ns();
     r.window_start_ns = to_ns(loop_.now());
     if (setup_.on_window) setup_.on_window(r);
-    co_await check_cluster(r);
+    co_await check_clusters(r);
   } else if (is_needed && setup_.lock.has.has(feature::optimistic) && interrupts() == 0) {
     const time_point by = loop_.now() + cleaning_within;
     commits_before_ = co_await calls_.wait_for(setup_.behind.commits(loop_, by), by, "commits");
@@ -96,42 +77,12 @@ task<void> run_controller::probe(result& r) {
 
 // The measurement blocks its thread, so a long one gets another thread to keep heartbeats going.
 task<void> run_controller::measure_floor(result& r) {
-  const bool in_background = setup_.make_admin && job_.floor > heartbeat_interval;
+  const bool has_markers = !std::ranges::all_of(targets_, &run_target::is_temporary);
+  const bool in_background = has_markers && job_.floor > heartbeat_interval;
   auto floor =
       std::async(in_background ? std::launch::async : std::launch::deferred, setup_.measure_floor);
   while (floor.wait_for(0s) == std::future_status::timeout) co_await loop_.sleep_for(50ms);
   r.floor = floor.get();
-}
-
-// Anything that would make the run pointless ends it here, before its load does harm.
-task<void> run_controller::look_ahead(result& r) {
-  const demand d = demand_of(job_);
-  const time_point by = loop_.now() + housekeeping::time_to_check_limits(setup_.make_stand_in);
-  auto check = housekeeping::check_limits(loop_, setup_.behind, setup_.make_stand_in, d);
-  auto found = co_await calls_.wait_for(std::move(check), by, "preflight");
-  if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
-    // The proxy process runs lockmark's own program, and inherits its limit.
-    auto few = judge_proxies(setup_.behind.connections(d), descriptor_limit());
-    if (few) found.push_back(std::move(*few));
-  }
-  if (std::ranges::none_of(found, &finding::fatal)) co_await housekeeper_.first_round();
-  found.push_back({false, housekeeper_.marker_warning()});
-  found.push_back({false, housekeeper_.quota_warning()});
-  found.push_back({true, housekeeper_.stop_reason()});
-  accept_findings(found, r);
-}
-
-void run_controller::accept_findings(const std::vector<finding>& found, result& r) const {
-  for (const finding& f : found) {
-    if (f.unchecked || f.sentence.empty()) continue;
-    if (f.fatal && f.exceeds != client_limit::none) {
-      throw too_many_clients(f.sentence, f.exceeds == client_limit::of_this_machine);
-    }
-    if (f.fatal) throw usage_error(f.sentence);
-    if (std::ranges::count(r.preflight, f.sentence) > 0) continue;
-    r.preflight.push_back(f.sentence);
-    if (setup_.on_finding) setup_.on_finding(f.sentence);
-  }
 }
 
 task<server_counters> run_controller::read_counters(duration within) {
@@ -148,7 +99,7 @@ task<void> run_controller::open() {
   const time_point since = tick_at_;
   awake_time without_login(since);
   const duration login_within = std::max<duration>(first_contact_within, job_.give_up_after) +
-                                time_to_start(setup_) + calls_.patience();
+                                time_to_start(setup_.external.has_value()) + calls_.patience();
   for (std::int64_t connected = 0; !pool_.all_ready();) {
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
     if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);

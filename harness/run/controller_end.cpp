@@ -94,7 +94,7 @@ task<void> run_controller::count_on_server(result& r) {
   if (!pool_.all_quiet()) co_return;
   for (const pool_member* w : pool_.members()) r.sent += w->sent();
   if (r.how == ending::server_lost || !ways_lost().empty()) co_return;
-  const std::uint64_t rounds = housekeeper_.counted_rounds();
+  const std::uint64_t rounds = lock_keeper().counted_rounds();
   try {
     co_await ask_server(r, loop_.now() + cleaning_within);
     co_await discount_housekeeping(r, rounds);
@@ -153,37 +153,27 @@ task<void> run_controller::discount_housekeeping(result& r, std::uint64_t rounds
   if (r.how != ending::complete) co_return;
   const std::function<task<server_counters>()> read = [this] { return read_counters(2s); };
   try {
-    if (!overhead_) overhead_ = co_await housekeeper_.measure_overhead(read);
+    if (!overhead_) overhead_ = co_await lock_keeper().measure_overhead(read);
   } catch (const no_server&) {
     co_return;  // the measurement is complete, and its counts are only slightly too high
   }
   subtract_overhead(r.server, *overhead_, rounds, 1 + watch_->readings());
 }
 
-// A violation is not blamed on the lock until the cluster has been inspected again.
-task<void> run_controller::check_cluster(result& r) {
-  if (!housekeeper_.has_server()) co_return;
-  const bool has_lock_failed =
-      r.violations() > 0 || has_finding(r.shortfalls, finding_type::locks_not_held);
-  if (r.how == ending::complete || (has_lock_failed && r.how != ending::server_lost)) {
-    co_await housekeeper_.inspect_again(has_lock_failed);
+task<void> run_controller::count_stock(result& r) {
+  run_target& rows = targets_.back();
+  const time_point by =
+      loop_.now() + (rows.is_lost(r) ? job_.command_timeout : cleaning_within + creating_within);
+  try {
+    const stock_totals all =
+        co_await calls_.wait_for(rows.data.count_stock(loop_, by), by, "count_stock");
+    const stock_totals before = std::exchange(stock_before_, all);
+    r.rows.counted = {all.commits - std::min(all.commits, before.commits),
+                      all.sold - std::min(all.sold, before.sold), all.oversold, all.failed_over};
+  } catch (const std::exception& e) {
+    r.end_as(ending::failed,
+             rows.named(fmt::format("the rows could not be counted after the load: {}", e.what())));
   }
-  r.cluster.inspected = true;
-  r.cluster.unproven = housekeeper_.unproven();
-  housekeeping::cluster_log& log = housekeeper_.cluster();
-  add_cluster_changes(r, log.take_changes(), faults_.all(), log.is_split());
-}
-
-// A client that reaches a second server fails with an error such as "no such table". The sessions
-// are still open, so a balancer that overflows sends the inspection there too.
-task<bool> run_controller::blame_split(result& r) {
-  if (!housekeeper_.has_server() || !pool_started_ || !pool_.failure() || interrupts() > 0) {
-    co_return false;
-  }
-  co_await housekeeper_.inspect_again(true);
-  if (!housekeeper_.cluster().is_split()) co_return false;
-  r.why = fmt::format("{}; a client failed with: {}", housekeeper_.cluster().split_reason(), r.why);
-  co_return true;
 }
 
 // After the server's counters were read, and before the load's sessions close.
@@ -218,8 +208,8 @@ task<void> run_controller::check_progress(result& r) {
   }
 }
 
-task<void> run_controller::close(result& r, duration wipe_within) {
-  if (r.how == ending::server_lost) housekeeper_.stop();
+task<void> run_controller::close(result& r) {
+  if (r.how == ending::server_lost) lock_keeper().stop();
   co_await faults_.join();
   co_await watch_->end();
   // If nothing was begun, cleaning up is not worth showing.
@@ -227,12 +217,8 @@ task<void> run_controller::close(result& r, duration wipe_within) {
     watch_->look(phase::cleaning, 0, 0);
     co_await end_workers(r);
   }
-  co_await wipe_resource(r, wipe_within);
-  co_await housekeeper_.finish();
-  if (!began_preparing_) co_return;
-  // A lost server is asked once more, in case it is back, but not waited for.
-  const bool is_lost = r.how == ending::server_lost || !ways_lost().empty();
-  co_await wipe(r, is_lost ? job_.command_timeout : wipe_within);
+  // The lock comes last, because its marker also covers rows on its target.
+  for (auto t = targets_.rbegin(); t != targets_.rend(); ++t) co_await clean_up(*t, r);
 }
 
 task<void> run_controller::end_workers(result& r) {
@@ -244,37 +230,6 @@ task<void> run_controller::end_workers(result& r) {
   pool_ended_ = co_await pool_.join(loop_, closing_within + more);
   if (!pool_ended_) r.end_as(ending::failed, calls_.sentence("close"));
   if (const std::string why = load_failure(); !why.empty()) r.end_as(ending::failed, why);
-}
-
-task<void> run_controller::wipe(result& r, duration within) {
-  const time_point by = loop_.now() + within;
-  std::string wrong;
-  try {
-    co_await calls_.wait_for(setup_.behind.wipe(loop_, by), by, "wipe");
-  } catch (const std::exception& e) {
-    wrong = e.what();
-  }
-  if (!may_have_created_) co_return;
-  if (!setup_.make_admin) {
-    // There is no shared server to clean, and the run's ending already reports a lost one.
-    if (wrong.empty() || r.how == ending::server_lost) co_return;
-    r.preflight.push_back(fmt::format("the run's data could not be removed: {}", wrong));
-    co_return;
-  }
-  report_leftovers(r,
-                   housekeeper_.leftovers(wrong, setup_.target, {setup_.run_id, {}, job_.prefix}));
-}
-
-void run_controller::report_leftovers(result& r, const std::string& warning) {
-  if (warning.empty()) return;
-  leftovers_ += (leftovers_.empty() ? "" : "; ") + warning;
-  if (r.how != ending::complete) {
-    r.leftovers_at = std::min(r.leftovers_at, r.why.size());
-    r.why += "; " + warning;
-    return;
-  }
-  r.preflight.push_back(warning);
-  if (setup_.on_leftovers) setup_.on_leftovers(warning);
 }
 
 // Everything else has ended by now, and all measurements are in the result.

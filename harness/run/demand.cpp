@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "harness/config/operations.hpp"
+#include "harness/config/url.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/run/run_job.hpp"
 
@@ -72,6 +73,12 @@ std::uint64_t max_grants_of(const config::job& job) {
   return grants < 1e18 ? static_cast<std::uint64_t>(grants) : 0;
 }
 
+bool have_common_server(std::string_view one_url, std::string_view other_url) {
+  const auto one = config::split_url(one_url);
+  const auto other = config::split_url(other_url);
+  return one && other && std::ranges::find_first_of(one->hosts, other->hosts) != one->hosts.end();
+}
+
 }  // namespace
 
 arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
@@ -123,7 +130,9 @@ demand demand_of(const config::job& job) {
           .work = job.work};
 }
 
-demand demand_on_resource(const config::job& job, bool has_lock) {
+demand demand_on_resource(const config::job& job, std::string_view lock_url,
+                          std::string_view rows_url) {
+  const bool has_lock = have_common_server(lock_url, rows_url);
   demand load = demand_of(job);
   load.clients =
       (has_lock ? load.client_connections() : 0) +

@@ -1,13 +1,17 @@
 // Summarizes a job as the load that drivers compare with their servers' limits.
 #pragma once
 
+#include <string_view>
+
 #include "harness/config/job.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::run {
 
 demand demand_of(const config::job& job);
-// The same for the database that has the job's rows, and perhaps its lock.
-demand demand_on_resource(const config::job& job, bool has_lock);
+// The same for the database that has the job's rows. If both URLs, which may be redacted, have a
+// server in common, this includes the lock's connections.
+demand demand_on_resource(const config::job& job, std::string_view lock_url,
+                          std::string_view rows_url);
 
 }  // namespace lockmark::run

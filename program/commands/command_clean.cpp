@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "harness/async/scope.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
@@ -15,6 +16,7 @@
 #include "program/options/groups.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/execution/resource.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
@@ -114,14 +116,8 @@ task<void> clean_and_disconnect(loop& l, server_admin& admin, const clean_option
   if (failure) std::rethrow_exception(failure);
 }
 
-int clean_target(clean_options g) {
-  if (!std::ranges::all_of(g.runs, is_run_id)) {
-    throw usage_error(
-        "--run: expected a run id such as 20261225101500ab12; omit --run to list the ids");
-  }
-  const config::job job = job_template("contended").resolve(g);
-  g.load.prefix = job.prefix;
-  const resolved_target where = resolve_target(target_for(g.required_target(), false));
+int clean_target(const std::string& target, const config::job& job, const clean_options& g) {
+  const resolved_target where = resolve_target(target);
   if (where.form == any_server_form) {
     throw usage_error(
         "lockmark cannot list the data of a tcp:// target; with the server's own tools, delete the "
@@ -143,6 +139,34 @@ int clean_target(clean_options g) {
   return status;
 }
 
+int clean_targets(clean_options g) {
+  if (!std::ranges::all_of(g.runs, is_run_id)) {
+    throw usage_error(
+        "--run: expected a run id such as 20261225101500ab12; omit --run to list the ids");
+  }
+  // Only a job that writes may have a resource.target.
+  const auto is_resource_key = [](const std::string& s) { return s.starts_with("resource."); };
+  if (std::ranges::any_of(g.set, is_resource_key)) g.set.emplace_back("resource.write=locked");
+  const config::job job = job_template("contended").resolve(g);
+  g.load.prefix = job.prefix;
+  const std::string target = target_for(g.required_target(), false);
+  if (job.resource_target.empty()) return clean_target(target, job, g);
+  refuse_hidden(job);
+  check_resource_target(job.resource_target);
+  // A problem with one target must not leave data on the other.
+  int status = 0;
+  for (const auto& [name, url] :
+       {std::pair{"", target}, {"resource.target: ", job.resource_target}}) {
+    try {
+      status = std::max(status, clean_target(url, job, g));
+    } catch (const std::runtime_error& e) {
+      print_message(fmt::format("lockmark: {}{}", name, without_logins(e.what())));
+      status = 2;
+    }
+  }
+  return status;
+}
+
 }  // namespace
 
 command_action clean_command(CLI::App& app, const context& /*unused*/) {
@@ -153,14 +177,14 @@ command_action clean_command(CLI::App& app, const context& /*unused*/) {
   app.add_flag("--yes", g->yes, "remove abandoned runs without asking");
   app.footer(
       "Runs in progress are never removed. If standard input is not a terminal, nothing is removed "
-      "unless you pass --yes.\n\n"
+      "unless you pass --yes. With --set resource.target=URL, that database is cleaned too.\n\n"
       "Exit status:\n"
       "  0  success\n"
       "  1  a run could not be removed\n"
       "  2  usage error, or the server was unreachable\n\n"
       "Example:\n"
       "  lockmark clean zookeeper://zk1,zk2,zk3/app --yes");
-  return checked_action(app, *g, [g] { return clean_target(*g); });
+  return checked_action(app, *g, [g] { return clean_targets(*g); });
 }
 
 }  // namespace lockmark::cli

@@ -26,6 +26,19 @@ struct doctor_options : command_options {
   std::string format = "text";
 };
 
+// Fills in the parts of `what` that depend on the target, and runs its checks.
+doctor::diagnosis diagnose_on(const resolved_target& where, const config::job& job,
+                              doctor::subject& what) {
+  const real_clock clock;
+  loop l{clock};
+  const admin_maker make_admin = admin_for(where, job, what.run_names.run);
+  what.admin = make_admin ? make_admin(l) : nullptr;
+  what.target = where.redacted;
+  doctor::diagnosis found;
+  run_to_end(l, doctor::diagnose(l, what, found));
+  return found;
+}
+
 // Adds the checks of the database that has the job's rows, unless the lock has them.
 void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
                        const config::job& job, doctor_report& r) {
@@ -35,18 +48,17 @@ void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
   const names run_names{new_run_id(), {}, job.prefix};
   const auto rows = make_resource(job, lock, where.url, run_names.run);
   if (!rows) return;
-  const real_clock clock;
-  loop l{clock};
-  const admin_maker make_admin = admin_for(where, job, run_names.run);
   doctor::subject what{.lock = *rows,
-                       .admin = make_admin ? make_admin(l) : nullptr,
-                       .target = where.redacted,
+                       .admin = {},
+                       .target = {},
                        .run_names = run_names,
-                       .load = run::demand_on_resource(job, where.url == lock_is.url),
+                       .load = run::demand_on_resource(job, lock_is.redacted, where.redacted),
                        .plan = {},
                        .has_only_rows = true};
-  doctor::diagnosis found;
-  run_to_end(l, doctor::diagnose(l, what, found));
+  const doctor::diagnosis found = diagnose_on(where, job, what);
+  r.found.server.emplace_back("resource.target", where.redacted);
+  for (const auto& [name, value] : found.server)
+    r.found.server.emplace_back("resource." + name, value);
   for (const doctor::check_result& check : found.checks)
     r.found.checks.push_back({"resource", check.status, check.detail});
   if (!r.found.setup_error) r.found.setup_error = found.setup_error;
@@ -60,12 +72,9 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
   if (job.writes()) run::check_fit(job, lock, known.workload(known.natural_workload(lock, job)));
   const names one_key{new_run_id(), {"k0"}, job.prefix};
   const auto lock_driver = lock.make({where.url, one_key, options, "", stock_of(job)});
-  const real_clock clock;
-  loop l{clock};
-  const admin_maker make_admin = admin_for(where, job, one_key.run);
   doctor::subject what{.lock = *lock_driver,
-                       .admin = make_admin ? make_admin(l) : nullptr,
-                       .target = where.redacted,
+                       .admin = {},
+                       .target = {},
                        .run_names = one_key,
                        .load = run::demand_of(job),
                        .plan = {.run_id = one_key.run,
@@ -79,7 +88,7 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
                        .stand_in = stand_in_for(known, where, job),
                        .has_only_rows = lock.rows == row_place::only_rows};
   doctor_report r{std::string(lock.name), where.redacted, {}};
-  run_to_end(l, doctor::diagnose(l, what, r.found));
+  r.found = diagnose_on(where, job, what);
   r.permissions = lock_driver->permissions();
   diagnose_resource(where, lock, job, r);
   if (where.form != any_server_form) return r;

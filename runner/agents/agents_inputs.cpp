@@ -126,7 +126,7 @@ class input_collector {
       const std::string url = who.target_of(p);
       inputs_.targets.push_back(where.form == "exec" ? command_target(url, server) : portable(url));
     }
-    add_resource();
+    add_resource(where);
     if (who.job.trace_spool.empty()) return;
     inputs_.trace_spool = attach_file(fmt::format("the trace {}", who.job.trace_file),
                                       who.job.trace_spool, agents::max_trace_bytes);
@@ -140,12 +140,13 @@ class input_collector {
     return found == inputs_.options.end() ? "" : found->second;
   }
 
-  void add_resource() {
+  void add_resource(const resolved_target& where) {
     const auto parsed = config::parse_target(option(run::resource_option));
     if (!parsed) return;
     announced_.clear();
     passfile_.clear();
     owner_ = "the resource's ";
+    find_announced(*parsed, where);
     attach_passfile(*parsed);
     const agents::participant_target rows = portable(option(run::resource_option));
     inputs_.options[run::resource_option] = rows.url;
@@ -243,6 +244,7 @@ class input_collector {
     const auto address = t.client_parameters.find("hostaddr");
     if (address != t.client_parameters.end() && agents::is_loopback(address->second)) {
       inputs_.relay_problem =
+          owner_ +
           "hostaddr is a loopback address, which means the agent's own machine; remove it, and "
           "give the address as the host";
     }

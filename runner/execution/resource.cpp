@@ -19,6 +19,8 @@ bool is_same_login(const std::string& one_url, const std::string& other_url) {
          one->path == other->path && one->user == other->user;
 }
 
+}  // namespace
+
 void check_resource_target(const std::string& target) {
   if (const auto parsed = connection_string::translate(target); !parsed)
     throw usage_error("resource.target: the target {}", parsed.error().sentence);
@@ -26,8 +28,6 @@ void check_resource_target(const std::string& target) {
   throw usage_error("resource.target: {} cannot store rows; use a SQL database, such as {}",
                     config::redacted_argument(target), local_resource());
 }
-
-}  // namespace
 
 bool can_store_rows(std::string_view form) {
   return backends::of<&backend::make_resource>(form) != nullptr;

@@ -15,6 +15,8 @@ namespace lockmark::cli {
 inline constexpr const char* resource_variable = "LOCKMARK_GATE_RESOURCE";
 
 bool can_store_rows(std::string_view form);
+// Throws usage_error unless the text is a target that can store rows.
+void check_resource_target(const std::string& target);
 // The resource of a lock on local servers that cannot store rows.
 std::string local_resource();
 

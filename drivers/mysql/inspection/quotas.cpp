@@ -53,8 +53,8 @@ task<quota_status> quota_watch::check(inspector& server, time_point deadline) {
     const std::uint64_t used = now - std::min(now, quota_usage(quota, baseline_));
     if (used < quota.budget()) continue;
     result.stop_reason = fmt::format(
-        "the run may have used {} of the account's quota ({} {}): shorten the run, or use an "
-        "account without this limit",
+        "the run may have used {} of the account's quota ({} {}): shorten the run, use fewer "
+        "keys, or use an account without this limit",
         used, quota.name, quota.limit);
   }
   co_return result;

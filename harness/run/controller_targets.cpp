@@ -1,0 +1,201 @@
+// Protects the servers of a run: the checks before the load, the quotas, the cluster inspections
+// and the clean-up. The lock's target and resource.target go through the same steps.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/base/process.hpp"
+#include "harness/faults/injector.hpp"
+#include "harness/housekeeping/limits.hpp"
+#include "harness/run/cluster_events.hpp"
+#include "harness/run/controller.hpp"
+#include "harness/run/demand.hpp"
+
+namespace lockmark::run {
+namespace {
+
+using namespace std::chrono_literals;
+
+// For a clean-up after a first contact that failed.
+constexpr duration farewell_within = 500ms;
+
+// Some backends remove each key with a request of its own.
+duration wipe_timeout(const config::job& job) {
+  const auto keys = static_cast<std::int64_t>(job.key_count());
+  return cleaning_within + std::min<duration>(keys / 2000 * 1s, 5min);
+}
+
+}  // namespace
+
+std::string run_controller::run_target::named(const std::string& sentence) const {
+  return is_second && !sentence.empty() ? "resource.target: " + sentence : sentence;
+}
+
+void run_controller::add_targets() {
+  run_target& lock = targets_.emplace_back(loop_, setup_.behind, setup_.target,
+                                           setup_.make_admin ? setup_.make_admin(loop_) : nullptr);
+  lock.load = demand_of(job_);
+  lock.stand_in = setup_.make_stand_in;
+  lock.is_external = setup_.external.has_value();
+  lock.is_temporary = !setup_.make_admin;
+  const resource_setup& given = setup_.resource;
+  if (given.rows == nullptr) return;
+  const bool has_admin = given.make_admin && !given.shares_server;
+  run_target& rows = targets_.emplace_back(loop_, *given.rows, given.target,
+                                           has_admin ? given.make_admin(loop_) : nullptr);
+  rows.load = demand_on_resource(job_, setup_.target, given.target);
+  rows.is_temporary = !given.make_admin;
+  rows.is_second = !given.shares_server;
+  // Its driver knows whether it has created a table, even if prepare() fails.
+  rows.may_have_created = true;
+}
+
+// Anything that would make the run pointless ends it here, before its load does harm.
+task<description> run_controller::prepare(run_target& t, result& r) {
+  description server;
+  std::vector<finding> found;
+  try {
+    co_await t.keeper.check_target(t.is_external);
+    t.began_preparing = true;
+    time_point by = loop_.now() + housekeeping::contact_timeout;
+    // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
+    t.keeper.start(by + 500ms);
+    const time_point prepared_by = by + creating_within + time_to_start(t.is_external);
+    server = co_await calls_.wait_for(t.data.prepare(loop_, by), prepared_by, "prepare");
+    t.may_have_created = true;
+    by = loop_.now() + housekeeping::time_to_check_limits(t.stand_in);
+    auto check = housekeeping::check_limits(loop_, t.data, t.stand_in, t.load);
+    found = co_await calls_.wait_for(std::move(check), by, "preflight");
+  } catch (const no_server& e) {
+    t.may_have_created |= dynamic_cast<const unanswered_change*>(&e) != nullptr;
+    if (!t.is_second) throw;
+    throw no_server(t.named(e.what()));
+  } catch (const usage_error& e) {
+    if (!t.is_second) throw;
+    throw usage_error(t.named(e.what()));
+  }
+  if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
+    // The proxy process runs lockmark's own program, and inherits its limit.
+    auto few = judge_proxies(t.data.connections(t.load), descriptor_limit());
+    if (few) found.push_back(std::move(*few));
+  }
+  if (std::ranges::none_of(found, &finding::fatal)) co_await t.keeper.first_round();
+  found.push_back({false, t.keeper.marker_warning()});
+  found.push_back({false, t.keeper.quota_warning()});
+  found.push_back({true, t.keeper.stop_reason()});
+  for (finding& f : found) f.sentence = t.named(f.sentence);
+  accept_findings(found, r);
+  co_return server;
+}
+
+void run_controller::accept_findings(const std::vector<finding>& found, result& r) const {
+  for (const finding& f : found) {
+    if (f.unchecked || f.sentence.empty()) continue;
+    if (f.fatal && f.exceeds != client_limit::none) {
+      throw too_many_clients(f.sentence, f.exceeds == client_limit::of_this_machine);
+    }
+    if (f.fatal) throw usage_error(f.sentence);
+    if (std::ranges::count(r.preflight, f.sentence) > 0) continue;
+    r.preflight.push_back(f.sentence);
+    if (setup_.on_finding) setup_.on_finding(f.sentence);
+  }
+}
+
+task<void> run_controller::load_rows(run_target& t) {
+  constexpr std::uint64_t rows_per_call = 25'000;
+  const std::uint64_t rows = setup_.keys.size();
+  const time_point since = loop_.now();
+  housekeeping::housekeeper& keeper = t.is_second ? t.keeper : lock_keeper();
+  for (std::uint64_t from = 0; from < rows && interrupts() == 0; from += rows_per_call) {
+    // A fast server takes several batches between two of the regular checks.
+    co_await keeper.check_quota_now();
+    if (const std::string why = stop_reason(); !why.empty()) throw usage_error(why);
+    watch_->look(phase::loading, std::chrono::duration<double>(loop_.now() - since).count(),
+                 static_cast<double>(from) / static_cast<double>(rows));
+    const auto until = static_cast<std::uint32_t>(std::min(rows, from + rows_per_call));
+    const time_point by = loop_.now() + creating_within;
+    try {
+      auto batch = t.data.load_rows(loop_, static_cast<std::uint32_t>(from), until, by);
+      co_await calls_.wait_for(std::move(batch), by, "load_rows");
+    } catch (const no_server& e) {
+      throw no_server(t.named(e.what()));
+    }
+  }
+}
+
+std::string run_controller::stop_reason() const {
+  for (const run_target& t : targets_) {
+    if (!t.keeper.stop_reason().empty()) return t.named(t.keeper.stop_reason());
+  }
+  return "";
+}
+
+// A violation is not blamed on the lock until the clusters have been inspected again.
+task<void> run_controller::check_clusters(result& r) {
+  const bool has_lock_failed =
+      r.violations() > 0 || has_finding(r.shortfalls, finding_type::locks_not_held);
+  for (run_target& t : targets_) {
+    if (!t.keeper.has_server()) continue;
+    if (r.how == ending::complete || (has_lock_failed && !t.is_lost(r))) {
+      co_await t.keeper.inspect_again(has_lock_failed);
+    }
+    r.cluster.inspected = true;
+    housekeeping::cluster_log& log = t.keeper.cluster();
+    const auto add = t.is_second ? add_resource_changes : add_cluster_changes;
+    if (!t.is_second) r.cluster.unproven = t.keeper.unproven();
+    add(r, log.take_changes(), faults_.all(), log.is_split());
+    if (r.cluster.unproven.empty()) r.cluster.unproven = t.named(t.keeper.unproven());
+  }
+}
+
+// A client that reaches a second server fails with an error such as "no such table". The sessions
+// are still open, so a balancer that overflows sends the inspection there too.
+task<bool> run_controller::blame_split(result& r) {
+  if (!pool_started_ || !pool_.failure() || interrupts() > 0) co_return false;
+  for (run_target& t : targets_) {
+    co_await t.keeper.inspect_again(true);
+    const housekeeping::cluster_log& log = t.keeper.cluster();
+    if (!log.is_split()) continue;
+    r.why = fmt::format("{}; a client failed with: {}", t.named(log.split_reason()), r.why);
+    co_return true;
+  }
+  co_return false;
+}
+
+task<void> run_controller::clean_up(run_target& t, result& r) {
+  co_await t.keeper.finish();
+  if (!t.began_preparing) co_return;
+  duration within =
+      t.may_have_created ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within);
+  // A lost server is asked once more, in case it is back, but not waited for.
+  if (t.is_lost(r) || (!t.is_second && !ways_lost().empty())) within = job_.command_timeout;
+  const time_point by = loop_.now() + within;
+  std::string wrong;
+  try {
+    co_await calls_.wait_for(t.data.wipe(loop_, by), by, "wipe");
+  } catch (const std::exception& e) {
+    wrong = e.what();
+  }
+  if (!t.may_have_created) co_return;
+  if (t.is_temporary) {
+    // There is no shared server to clean, and the run's ending already reports a lost one.
+    if (wrong.empty() || t.is_lost(r)) co_return;
+    r.preflight.push_back(t.named(fmt::format("the run's data could not be removed: {}", wrong)));
+    co_return;
+  }
+  report_leftovers(r, t.named(t.keeper.leftovers(wrong, t.url, {setup_.run_id, {}, job_.prefix})));
+}
+
+void run_controller::report_leftovers(result& r, const std::string& warning) {
+  if (warning.empty()) return;
+  leftovers_ += (leftovers_.empty() ? "" : "; ") + warning;
+  if (r.how != ending::complete) {
+    r.leftovers_at = std::min(r.leftovers_at, r.why.size());
+    r.why += "; " + warning;
+    return;
+  }
+  r.preflight.push_back(warning);
+  if (setup_.on_leftovers) setup_.on_leftovers(warning);
+}
+
+}  // namespace lockmark::run

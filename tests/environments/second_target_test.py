@@ -1,0 +1,158 @@
+"""resource.target gets the same protections as the lock's target."""
+import signal
+from urllib.parse import urlsplit
+
+from administration import free_port, share_password, sql
+from support import Balancer, Case, Servers, main, wait_for, with_hosts
+
+PASSWORD = "second-secret"
+BRIEF = ("--set", "stop.duration=0s", "--set", "stop.samples=20", "--set", "stop.at_most=60s")
+
+
+def as_admin(servers, statement):
+    [name] = servers.ports
+    return sql(servers, name, statement)
+
+
+def tables(servers):
+    return as_admin(servers, "SELECT table_name FROM information_schema.tables "
+                             "WHERE table_name LIKE 'lockmark%'").split()
+
+
+def writing_to(url):
+    return "--set", "resource.write=locked", "--set", f"resource.target={url}"
+
+
+class Quick(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.redis, cls.mysql, cls.postgres = (
+            cls.enterClassContext(Servers(name)) for name in ("redis", "mysql", "postgres"))
+
+    def account(self, servers, limits=""):
+        """Creates the user `app` with these limits, and returns its URL."""
+        if servers is self.mysql:
+            as_admin(servers, f"CREATE OR REPLACE USER app@'127.0.0.1' IDENTIFIED BY '{PASSWORD}' "
+                              f"{limits}; GRANT ALL ON lockmark.* TO app@'127.0.0.1'; "
+                              "FLUSH USER_RESOURCES")
+        else:
+            as_admin(servers, f"DROP ROLE IF EXISTS app; CREATE ROLE app LOGIN "
+                              f"PASSWORD '{PASSWORD}' {limits} IN ROLE lockmark")
+        return f"{urlsplit(servers.url).scheme}://app:{PASSWORD}@127.0.0.1:{servers.port}/lockmark"
+
+    def run_briefly(self, url, *options, on=None):
+        return self.call("run", "small.yaml", "--on", on or self.redis.url, *writing_to(url),
+                         *options)
+
+    def start_load(self, url, out, *options, on=None, duration="100s"):
+        process = self.start("run", "small.yaml", "--on", on or self.redis.url, *writing_to(url),
+                             "--duration", duration, "--out", out, *options)
+        wait_for(lambda: self.runs(out) or process.poll() is not None, "the load")
+        return process
+
+    def assert_stopped(self, done, servers, reason):
+        self.assertEqual(done.returncode, 2, done.text)
+        self.assertRegex(done.text, f"resource.target: .*{reason}")
+        self.assertNotIn(PASSWORD, done.text)
+        self.assertEqual(tables(servers), [])
+
+    def test_loading_rows_stops_at_half_of_a_quota(self):
+        def inserts():
+            return int(as_admin(self.mysql, "SHOW GLOBAL STATUS LIKE 'Com_insert'").split()[1])
+
+        url = self.account(self.mysql, "WITH MAX_UPDATES_PER_HOUR 100")
+        light = ("--rate", "5/s", "--duration", "400ms")
+        before = inserts()
+        done = self.run_briefly(url, *light, "--keys", "uniform(500000)")
+        self.assert_stopped(done, self.mysql, "may have used .*MAX_UPDATES_PER_HOUR 100")
+        self.assertLessEqual(inserts() - before, 55)
+
+        done = self.run_briefly(url, *light, "--keys", "uniform(11000)", "--out", "fits")
+        [run] = self.runs("fits")
+        self.assertIsNotNone(run["writes"]["stored_updates"], done.text)
+        self.assertNotIn("may have used", done.text)
+        self.assertEqual(tables(self.mysql), [])
+
+    def test_the_load_stops_at_half_of_a_quota(self):
+        url = self.account(self.mysql, "WITH MAX_QUERIES_PER_HOUR 6000")
+        process = self.start_load(url, "out", "--rate", "5/s")
+        as_admin(self.mysql, "DO 1;" * 3000)  # the server's counter includes all clients
+        self.assert_stopped(self.finish(process), self.mysql, "may have used")
+
+    def test_run_and_doctor_refuse_a_job_that_exceeds_a_limit(self):
+        for servers, limit, reason in (
+                (self.mysql, "WITH MAX_UPDATES_PER_HOUR 40", "MAX_UPDATES_PER_HOUR"),
+                (self.mysql, "WITH MAX_USER_CONNECTIONS 6", "max_user_connections"),
+                (self.postgres, "CONNECTION LIMIT 6", "CONNECTION LIMIT")):
+            with self.subTest(limit):
+                url = self.account(servers, limit)
+                self.assert_stopped(self.run_briefly(url), servers, reason)
+                doctor = ("doctor", self.redis.url, "--job", "small.yaml", *writing_to(url))
+                done = self.call(*doctor)
+                self.assertEqual(done.returncode, 1, done.text)
+                self.assertRegex(done.text, f"failed resource .*{reason}")
+                self.assertEqual(tables(servers), [])
+                self.account(servers)
+                done = self.call(*doctor)
+                self.assertEqual(done.returncode, 0, done.text)
+                self.assertNotIn(PASSWORD, done.text)
+
+    def test_two_logins_on_one_server_share_its_connections(self):
+        url = self.account(self.mysql)
+        self.addCleanup(as_admin, self.mysql, "SET GLOBAL max_connections=" +
+                        as_admin(self.mysql, "SELECT @@max_connections"))
+        as_admin(self.mysql, "SET GLOBAL max_connections=40")
+        options = ("--clients", "20", "--set", "wait=20s", *BRIEF)
+        done = self.run_briefly(url, "--lock", "mysql/get_lock", *options, on=self.mysql.url)
+        self.assert_stopped(done, self.mysql, "needs 40 connections")
+        self.assert_passed_or_noisy(self.run_briefly(url, *options))
+
+    def test_an_interrupt_removes_the_rows(self):
+        for servers in (self.mysql, self.postgres):
+            with self.subTest(servers.url[:5]):
+                process = self.start_load(servers.url, str(servers.port))
+                self.assertEqual(len(tables(servers)), 1)
+                process.send_signal(signal.SIGINT)
+                self.finish(process)
+                self.assertEqual(tables(servers), [])
+
+    def test_clean_removes_the_rows_of_a_killed_run_even_if_the_other_target_is_down(self):
+        def clean(url, rows):
+            return self.start("clean", url, "--set", f"resource.target={rows.url}", "--yes")
+
+        for servers in (self.mysql, self.postgres):
+            process = self.start_load(servers.url, str(servers.port), on="memory:")
+            self.assertIn("Kept", self.finish(clean(self.redis.url, servers)).text)
+            process.kill()
+            process.wait()
+        reachable = clean(self.redis.url, self.mysql)
+        down = clean(f"redis://127.0.0.1:{free_port()}", self.postgres)
+        for process, status in ((reachable, 0), (down, 2)):
+            done = self.finish(process)
+            self.assertEqual(done.returncode, status, done.text)
+            self.assertIn("Removed", done.text)
+        self.assertEqual(tables(self.mysql) + tables(self.postgres), [])
+
+    def test_a_split_is_refused_before_the_load_and_reported_during_it(self):
+        with (Servers("postgres") as one, Balancer(one.port, self.postgres.port) as balancer):
+            share_password(self.postgres, one)
+            url = with_hosts(one.url, balancer.address)
+            self.assert_stopped(self.run_briefly(url), one, balancer.address)
+
+            balancer.ports = [one.port]
+            done = self.run_briefly(url, *BRIEF, "--out", "whole", on="memory:")
+            self.assert_passed_or_noisy(done)
+            self.assertEqual(self.runs("whole")[0]["cluster"], {"unproven": None, "events": []})
+
+            process = self.start_load(url, "split", duration="3s")
+            balancer.ports = [self.postgres.port]
+            done = self.finish(process)
+            [run] = self.runs("split")
+            self.assertIn("split_target", [event["kind"] for event in run["cluster"]["events"]])
+            self.assertIn("resource.target stopped being one cluster", str(run["cluster"]))
+            self.assertFalse(run["verdict"]["valid"])
+            self.assertIn("resource.target: clean-up is incomplete", done.text)
+
+
+if __name__ == "__main__":
+    main()
