@@ -206,6 +206,7 @@ void run_controller::see_interval(const interval& whole, std::int64_t at_ns) {
   stages_.count_dropped(duration{at_ns + (whole.end_ns - whole.start_ns) / 2},
                         whole.counts[counter::dropped]);
   for (const finished_write& w : whole.writes.finished) stages_.see(w.whole, w.is_commit);
+  note_writes(whole.writes.endings);
   if (setup_.pacer != nullptr) setup_.pacer->see(whole, at_ns);
   if (setup_.on_interval) pass_on([&] { setup_.on_interval(whole, at_ns); });
 }
@@ -399,10 +400,12 @@ bool run_controller::must_end(result& r) const {
   for (const std::string& why : {load_failure(), own_trouble(), faults_.failure(), stop_reason()}) {
     if (!why.empty()) r.end_as(ending::failed, why);
   }
-  if (server_is_lost()) {
-    r.end_as(ending::server_lost, fmt::format("no server at {} replied for {}", setup_.target,
-                                              config::print_duration(job_.give_up_after)));
-  }
+  const auto silence_of = [this](const run_target& t) {
+    return t.named(fmt::format("no server at {} replied for {}", t.url,
+                               config::print_duration(job_.give_up_after)));
+  };
+  if (server_is_lost()) r.end_as(ending::server_lost, silence_of(targets_.front()));
+  if (resource_is_lost()) r.end_as(ending::failed, silence_of(targets_.back()));
   return r.how != ending::complete;
 }
 
@@ -428,10 +431,28 @@ std::string run_controller::load_failure() const {
 
 // A silence caused by the job itself is intended, and so is the time that the clients then need to
 // recover.
-bool run_controller::server_is_lost() const {
-  if (!watch_->server_is_silent_for(job_.give_up_after)) return false;
+bool run_controller::fault_excuses_silence() const {
   const time_point disturbed = faults_.last_active();
-  return disturbed == time_point::min() || loop_.now() - disturbed > job_.give_up_after;
+  return disturbed != time_point::min() && loop_.now() - disturbed <= job_.give_up_after;
+}
+
+bool run_controller::server_is_lost() const {
+  return watch_->server_is_silent_for(job_.give_up_after) && !fault_excuses_silence();
+}
+
+// Writes also fail on a server that is only overloaded, so its heartbeats must fail too.
+void run_controller::note_writes(const write_tally& endings) {
+  const run_target& rows = targets_.back();
+  if (!rows.is_second || endings.successful() > 0 || rows.keeper.marker_warning().empty()) {
+    resource_silent_since_.reset();
+  } else if (endings.unsuccessful() > 0 && !resource_silent_since_) {
+    resource_silent_since_ = loop_.now();
+  }
+}
+
+bool run_controller::resource_is_lost() const {
+  return resource_silent_since_ && loop_.now() - *resource_silent_since_ > job_.give_up_after &&
+         !fault_excuses_silence();
 }
 
 // Deliberate disturbances of the run. The mark of an active one extends a little into the future,

@@ -120,7 +120,10 @@ class run_controller {
   task<void> next_tick();
   void run_tick(phase now, time_point since);
   bool enough(time_point now) const;
+  bool fault_excuses_silence() const;
   bool server_is_lost() const;
+  void note_writes(const write_tally& endings);
+  bool resource_is_lost() const;
   std::string ways_lost() const;
   std::int64_t proxies_cpu_ns() const;
   std::string own_trouble() const;
@@ -157,6 +160,7 @@ class run_controller {
   int ticks_ = 0;
   time_point tick_at_;
   time_point went_;
+  std::optional<time_point> resource_silent_since_;
   time_point busy_at_;        // of a paced run: when an attempt was last in progress
   time_point planned_until_;  // of a paced run with batches: its last arrival before a pause
   double paced_per_s_ = -1;

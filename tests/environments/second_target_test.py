@@ -116,6 +116,21 @@ class Quick(Case):
                 self.finish(process)
                 self.assertEqual(tables(servers), [])
 
+    def test_a_run_gives_up_on_a_lost_database_and_says_how_to_clean_it(self):
+        for servers in (self.mysql, self.postgres):
+            with self.subTest(servers.url[:5]), Balancer(servers.port) as balancer:
+                process = self.start_load(with_hosts(servers.url, balancer.address),
+                                          str(servers.port), "--set", "give_up_after=500ms",
+                                          on="memory:")
+                balancer.ports = [free_port()]
+                balancer.reset()
+                done = self.finish(process)
+                [table] = tables(servers)
+                as_admin(servers, f"DROP TABLE lockmark.{table}" if servers is self.mysql
+                         else f"DROP TABLE {table}")
+                self.assert_stopped(done, servers, f"no server at .*{balancer.address}.* replied")
+                self.assertRegex(done.text, f"lockmark clean .*{balancer.address}")
+
     def test_clean_removes_the_rows_of_a_killed_run_even_if_the_other_target_is_down(self):
         def clean(url, rows):
             return self.start("clean", url, "--set", f"resource.target={rows.url}", "--yes")
