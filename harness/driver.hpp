@@ -258,6 +258,12 @@ struct demand {
   connection_mode connections{};
   features needs{};  // reentrant or shared, for a client that declares its features when it starts
   work_pool work{};
+  // For guarded rows: the lock's connections to the same server, if it has a different login.
+  struct {
+    std::uint64_t on_server = 0;
+    std::uint64_t of_user = 0;
+    std::uint64_t in_database = 0;
+  } lock_connections{};
 
   std::uint64_t clients_in_all() const { return std::uint64_t{instances} * clients; }
   // Of each instance to each server, on a backend whose usual mode is per_client.

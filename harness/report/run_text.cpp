@@ -192,7 +192,7 @@ json excerpt(const json& content, const char* path, std::size_t first) {
   return some;
 }
 
-// The end of the setup line: the options of a shipped client and the settings of local servers.
+// The end of the setup line: a shipped client's options, local servers' settings, and overrides.
 std::string chosen_settings(const json& content, const row& r) {
   std::vector<std::string> options, settings;
   const json& provenance = content.at("provenance");
@@ -205,8 +205,17 @@ std::string chosen_settings(const json& content, const row& r) {
     if (!take_prefix(name, "server.setting.")) continue;
     settings.push_back(fmt::format("{}={}", name, shown(value)));
   }
+  std::vector<std::string> overrides;
+  for (const json* facts : {&provenance.at("server"), &look(content, {"writes", "server"})}) {
+    for (const auto& [key, value] : facts->items()) {
+      std::string_view name = key;
+      if (take_prefix(name, "override."))
+        overrides.push_back(fmt::format("{}={}", name, shown(value)));
+    }
+  }
   return (options.empty() ? "" : "; client options: " + joined(options)) +
-         (settings.empty() ? "" : "; server settings: " + joined(settings));
+         (settings.empty() ? "" : "; server settings: " + joined(settings)) +
+         (overrides.empty() ? "" : "; session overrides: " + joined(distinct(overrides)));
 }
 
 // Times count from the start of the measurement, or from the first grant if that was earlier.

@@ -73,12 +73,6 @@ std::uint64_t max_grants_of(const config::job& job) {
   return grants < 1e18 ? static_cast<std::uint64_t>(grants) : 0;
 }
 
-bool have_common_server(std::string_view one_url, std::string_view other_url) {
-  const auto one = config::split_url(one_url);
-  const auto other = config::split_url(other_url);
-  return one && other && std::ranges::find_first_of(one->hosts, other->hosts) != one->hosts.end();
-}
-
 }  // namespace
 
 arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
@@ -132,10 +126,21 @@ demand demand_of(const config::job& job) {
 
 demand demand_on_resource(const config::job& job, std::string_view lock_url,
                           std::string_view rows_url) {
-  const bool has_lock = have_common_server(lock_url, rows_url);
   demand load = demand_of(job);
+  const auto lock = config::split_url(lock_url);
+  const auto rows = config::split_url(rows_url);
+  std::uint64_t of_lock = 0;
+  if (lock && rows && std::ranges::find_first_of(lock->hosts, rows->hosts) != lock->hosts.end()) {
+    of_lock = load.client_connections();
+    const bool is_same_user = lock->user == rows->user;
+    const bool is_same_database = lock->path == rows->path;
+    if (!is_same_user || !is_same_database) {
+      const std::uint64_t all = std::exchange(of_lock, 0) * load.instances;
+      load.lock_connections = {all, is_same_user ? all : 0, is_same_database ? all : 0};
+    }
+  }
   load.clients =
-      (has_lock ? load.client_connections() : 0) +
+      static_cast<std::uint32_t>(of_lock) +
       (job.connections.is_pool() ? job.connections.connections_for(load.clients) : load.clients);
   load.connections = {};
   load.work = work_pool::none;

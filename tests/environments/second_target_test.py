@@ -107,6 +107,12 @@ class Quick(Case):
         self.assert_stopped(done, self.mysql, "needs 40 connections")
         self.assert_passed_or_noisy(self.run_briefly(url, *options))
 
+    def test_the_locks_user_does_not_count_toward_the_limit_of_another(self):
+        url = self.account(self.mysql, "WITH MAX_USER_CONNECTIONS 30")
+        self.assert_passed_or_noisy(self.run_briefly(
+            url, "--lock", "mysql/get_lock", "--clients", "20", "--set", "wait=20s", *BRIEF,
+            on=self.mysql.url))
+
     def test_an_interrupt_removes_the_rows(self):
         for servers in (self.mysql, self.postgres):
             with self.subTest(servers.url[:5]):

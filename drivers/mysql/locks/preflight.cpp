@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <tuple>
 
 #include "drivers/mysql/connection/wait_limits.hpp"
 #include "drivers/mysql/connection/write_path.hpp"
@@ -96,19 +97,21 @@ struct run_check {
 };
 
 void run_check::look_at_connections(std::uint64_t used_by_account) {
-  const std::pair<std::string_view, std::uint64_t> limits[] = {
-      {"max_connections", number("Threads_connected")}, {"max_user_connections", used_by_account}};
-  for (const auto& [name, used] : limits) {
+  const std::tuple<std::string_view, std::uint64_t, std::uint64_t> limits[] = {
+      {"max_connections", number("Threads_connected"), load.lock_connections.on_server},
+      {"max_user_connections", used_by_account, load.lock_connections.of_user}};
+  for (const auto& [name, used, of_lock] : limits) {
     const std::uint64_t limit = number(name);
-    const std::uint64_t total = wanted_there() + housekeeping_connections + used;
+    const std::uint64_t wanted = wanted_there() + of_lock;
+    const std::uint64_t total = wanted + housekeeping_connections + used;
     if (limit == 0 || total < limit - limit / 10) continue;
     const bool full = total >= limit;
     found.push_back(
         {full,
          fmt::format("{}: the run needs {} connections plus {} for housekeeping, which leaves {} "
                      "for other clients ({}={}, {} in use). Raise {} or use fewer clients",
-                     at.shown(), wanted_there(), housekeeping_connections, full ? 0 : limit - total,
-                     name, limit, used, name),
+                     at.shown(), wanted, housekeeping_connections, full ? 0 : limit - total, name,
+                     limit, used, name),
          false, client_limit::of_server});
   }
 }
@@ -121,6 +124,9 @@ void run_check::look_at_quota(const hourly_quota& quota, const table& rows) {
   const std::uint64_t cycles = 2 * (load.max_grants == 0 ? unpaced_grants : load.max_grants);
   std::uint64_t estimate = setup;
   if (quota.name == connections_per_hour) estimate += wanted_there();
+  // Nothing checks the quota during one batch of rows.
+  constexpr std::uint64_t inserts_per_batch = 25;
+  if (quota.name != connections_per_hour && rows.keys().is_large()) estimate += inserts_per_batch;
   if (quota.name == queries_per_hour) estimate += statements_per_login * wanted_there() + cycles;
   if (quota.name == updates_per_hour && (rows.uses().updates || rows.uses().deletes)) {
     estimate += cycles;
@@ -297,7 +303,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
   const bool metered = co_await check_limits(now, server, rows, deadline);
   server.link().quit();
   now.look_at_descriptors();
-  now.look_at_isolation();
+  if (rows.isolation().empty()) now.look_at_isolation();
   now.look_at_wait();
   now.look_at_other_servers();
   if (about.one_server && !now.said.empty()) {

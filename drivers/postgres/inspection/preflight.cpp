@@ -26,7 +26,8 @@ constexpr const char* sessions_query =
 
 // A run never takes the last connection that another client could use.
 void check_connections(run_check& check, bool pooled) {
-  const std::uint64_t clients = check.load.clients_in_all();
+  const auto& of_lock = check.load.lock_connections;
+  std::uint64_t clients = check.load.clients_in_all() + of_lock.on_server;
   // For the marker, the counters, the cluster inspection and a sweeper.
   const std::uint64_t extra = check.about.sweeps ? 4 : 3;
   const auto exceeded = [&](std::string_view limit) {
@@ -49,6 +50,8 @@ void check_connections(run_check& check, bool pooled) {
                     limit - std::min(taken + 1, limit), limit, taken));
   }
   for (const std::string whose : {"user", "database"}) {
+    clients =
+        check.load.clients_in_all() + (whose == "user" ? of_lock.of_user : of_lock.in_database);
     const std::uint64_t own_limit = check.number(whose + "_limit");
     const std::uint64_t used = check.number(whose + "_used");
     const std::uint64_t spare = used > 0 || whose == "database" ? 1 : 0;
