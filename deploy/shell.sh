@@ -31,12 +31,14 @@ server_packages=(
 # zsh read what is written for them. mold links the test programs. git is what ./release works on.
 # HAProxy, twemproxy (nutcracker) and stunnel stand in for the proxies of production clusters.
 # MIT Kerberos provides a KDC for logins to ZooKeeper. mariadb-client has mariadb-binlog.
+# PyMySQL and psycopg2 are the plain SQL clients. PyMySQL needs cryptography to log in to MySQL.
 test_packages=(
   libgtest-dev libgmock-dev libbenchmark-dev
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
   haproxy pgpool2 nutcracker stunnel4 python3-redis
   krb5-kdc krb5-admin-server krb5-user faketime mariadb-client
+  python3-pymysql python3-cryptography python3-psycopg2
 )
 # What fetches, builds and runs the real lock clients in clients/ and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a

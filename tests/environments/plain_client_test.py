@@ -1,0 +1,161 @@
+"""lockmark and a plain SQL client agree on whether updates are lost, and on which errors occur.
+
+The plain client (plain_client.py) finds what can happen. lockmark's clients race, so its run is
+repeated with longer durations until it has shown all of that. Anything else fails at once.
+PLAIN_CLIENT_SEED draws another sample for Quick.
+"""
+import importlib.util
+import itertools
+import os
+import random
+import shlex
+import sys
+import tempfile
+import time
+from dataclasses import dataclass
+
+# Debian installs the SQL libraries only for the system's Python.
+SYSTEM_PYTHON = "/usr/bin/python3"
+if sys.executable != SYSTEM_PYTHON and not all(map(importlib.util.find_spec,
+                                                   ("psycopg2", "pymysql"))):
+    os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, "-B", *sys.argv])
+
+import plain_client
+import sql_configurations
+from plain_client import Outcome
+from sql_configurations import Configuration
+from support import Case, Servers, main
+
+# The timeouts are long, so that a busy machine causes no errors.
+JOB = """\
+load: {instances: 2, clients: 2, think: 1ms}
+keys: one
+hold: uniform(0ms, 4ms)
+wait: 60s
+command_timeout: 60s
+give_up_after: 60s
+retry: jittered(100us, 1ms)
+probe: false
+warmup: 0s
+floor: 0s
+stop: {samples: 40, at_most: 60s}
+"""
+DURATIONS = ("200ms", "500ms", "1s", "2s", "4s", "8s", "16s")
+GALERA_CONFLICT = "1213"
+ROW_LOCKS = ("for_update", "optimistic_version", "atomic_update", "no_lock")
+WRITE_MODES = ("locked", "early_release", "fenced")
+
+
+@dataclass(frozen=True)
+class Strategy:
+    name: str  # of a SQL lock or a resource.write mode, and of a function in plain_client.py
+    lease_expires: bool = False
+    isolation: str = ""  # the job's own level
+
+    def arguments(self, server, redis):
+        if self.name not in WRITE_MODES:
+            backend = "mysql" if server.url.startswith("mysql") else "postgres"
+            on, lock = server.url, f"{backend}/{self.name}"
+            keys = {"resource.write": "locked", "options.isolation": self.isolation}
+        else:
+            on, lock = redis.url, "redis/redisson_fenced" if self.name == "fenced" else "redis/lua"
+            keys = {"resource.write": self.name, "resource.target": server.url,
+                    "resource.isolation": self.isolation}
+        if self.lease_expires:
+            keys |= {"lease": "2ms", "hold": "uniform(0ms, 12ms)"}
+        settings = [("--set", f"{key}={value}") for key, value in keys.items() if value]
+        return ["--on", on, "--lock", lock, *itertools.chain(*settings)]
+
+
+def strategies(configuration):
+    yield from map(Strategy, ROW_LOCKS + WRITE_MODES)
+    yield from (Strategy(name, lease_expires=True) for name in ("locked", "fenced"))
+    if configuration.topology.startswith("mysql"):
+        yield Strategy("optimistic_update_time")
+    if configuration.scope != "server":
+        yield from (Strategy(name, isolation="read_committed")
+                    for name in ("for_update", "early_release"))
+    if configuration.isolation == "read committed":
+        yield Strategy("for_update", isolation="repeatable_read")
+        yield Strategy("early_release", isolation="serializable")
+
+
+def matrix():
+    return [(configuration, strategy) for configuration in sql_configurations.configurations()
+            for strategy in strategies(configuration)]
+
+
+def outcome_of(run):
+    writes = run["writes"]
+    return Outcome(writes["lost_updates"] > 0, set())
+
+
+class Comparison(Case):
+    def compare_all(self, cases):
+        (self.path / "job.yaml").write_text(JOB)
+        self.redis = self.enterContext(Servers("redis"))
+        for topology in dict.fromkeys(configuration.topology for configuration, _ in cases):
+            with sql_configurations.start(topology) as server:
+                for configuration, strategy in cases:
+                    if configuration.topology == topology:
+                        with self.subTest(f"{configuration}: {strategy}"):
+                            server.configure(configuration)
+                            self.compare(server, strategy)
+
+    def compare(self, server, strategy):
+        possible = plain_client.predict(server, getattr(plain_client, strategy.name),
+                                        strategy.isolation, strategy.lease_expires)
+        required = possible
+        if server.has_several_writers:
+            # Neither side controls the race between a statement and Galera's replication. Errors
+            # are therefore compared in one direction, and a certification conflict is allowed.
+            required = Outcome(possible.loses_updates)
+            possible.errors.add(GALERA_CONFLICT)
+        seen = Outcome()
+        for duration in DURATIONS:
+            done, run = self.run_job(server, strategy, duration)
+            seen.add(outcome_of(run))
+            report = (f"\nplain client: {possible}\nlockmark:     {seen}\n"
+                      f"{shlex.join(done.args)}\n{done.stdout}")
+            self.assertEqual(run["verdict"]["errors"]["total"], 0, report)
+            self.assertTrue(possible.includes(seen), report)
+            if seen.includes(required) and run["writes"]["acknowledged_updates"] > 0:
+                return
+        self.fail(report)
+
+    def run_job(self, server, strategy, duration):
+        out = tempfile.mkdtemp(dir=self.path)
+        process = self.start("run", "job.yaml", *strategy.arguments(server, self.redis),
+                             "--duration", duration, "--quiet", "--out", out)
+        # Stale reads are rare on an idle cluster, so one node falls behind again and again.
+        while server.has_several_writers and process.poll() is None:
+            with server.lagging():
+                time.sleep(0.01)
+            time.sleep(0.01)
+        done = self.finish(process)
+        runs = self.runs(out)
+        self.assertEqual(len(runs), 1, f"{shlex.join(done.args)}\n{done.text}")
+        return done, runs[0]
+
+
+class Quick(Comparison):
+    def test_settings_that_prevent_lost_updates_and_a_sample(self):
+        cases = [
+            (Configuration("postgres", "serializable"), Strategy("early_release")),
+            (Configuration("mysql", "repeatable read", snapshot_isolation=True),
+             Strategy("early_release")),
+            *((Configuration("mysql-galera", "repeatable read", sync_wait=sync_wait,
+                             several_writers=True), Strategy("locked")) for sync_wait in (0, 1))]
+        topologies = ("postgres", "postgres-pgbouncer", "mysql", "mysql-galera")
+        others = [case for case in matrix() if case[0].topology in topologies and case not in cases]
+        draw = random.Random(int(os.environ.get("PLAIN_CLIENT_SEED", "1")))
+        self.compare_all(cases + draw.sample(others, 12))
+
+
+class Extended(Comparison):
+    def test_every_strategy_with_every_configuration(self):
+        self.compare_all(matrix())
+
+
+if __name__ == "__main__":
+    main()
