@@ -63,6 +63,9 @@ class Strategy:
                     "resource.isolation": self.isolation}
         if self.lease_expires:
             keys |= {"lease": "2ms", "hold": "uniform(0ms, 12ms)"}
+        elif server.has_several_writers and self.name in WRITE_MODES:
+            # A stale read loses an update only if the node catches up before the write.
+            keys |= {"hold": "15ms", "stop.samples": 80}
         settings = [("--set", f"{key}={value}") for key, value in keys.items() if value]
         return ["--on", on, "--lock", lock, *itertools.chain(*settings)]
 
@@ -126,12 +129,12 @@ class Comparison(Case):
     def run_job(self, server, strategy, duration):
         out = tempfile.mkdtemp(dir=self.path)
         process = self.start("run", "job.yaml", *strategy.arguments(server, self.redis),
-                             "--duration", duration, "--quiet", "--out", out)
+                             "--set", f"stop.duration={duration}", "--quiet", "--out", out)
         # Stale reads are rare on an idle cluster, so one node falls behind again and again.
         while server.has_several_writers and process.poll() is None:
             with server.lagging():
                 time.sleep(0.01)
-            time.sleep(0.01)
+            time.sleep(0.002)
         done = self.finish(process)
         runs = self.runs(out)
         self.assertEqual(len(runs), 1, f"{shlex.join(done.args)}\n{done.text}")

@@ -148,10 +148,11 @@ class MySql(Server):
         self.sync_wait = configuration.sync_wait
         level = f"TRANSACTION ISOLATION LEVEL {configuration.isolation}"
         at_login = configuration.scope == "init_connect"
+        default = "TRANSACTION ISOLATION LEVEL REPEATABLE READ" if at_login else level
+        init_connect = f"SET SESSION {level}" if at_login else ""
         for node in self.nodes:
-            node.execute("SET GLOBAL " + ("TRANSACTION ISOLATION LEVEL REPEATABLE READ"
-                                          if at_login else level))
-            node.execute(f"SET GLOBAL init_connect = '{'SET SESSION ' + level if at_login else ''}'")
+            node.execute(f"SET GLOBAL {default}")
+            node.execute(f"SET GLOBAL init_connect = '{init_connect}'")
             if self.topology != MYSQL:
                 node.execute(
                     f"SET GLOBAL innodb_snapshot_isolation = {configuration.snapshot_isolation}")
@@ -170,9 +171,9 @@ class MySql(Server):
                 "SELECT 1 FROM performance_schema.data_lock_waits JOIN performance_schema.threads "
                 f"ON thread_id = requesting_thread_id WHERE processlist_info LIKE '%{tag}'")
         # information_schema.innodb_trx is cached, so it may show a wait that has ended.
+        reports = (node.execute("SHOW ENGINE INNODB STATUS")[0][2] for node in self.nodes)
         return any("LOCK WAIT" in transaction and tag in transaction
-                   for node in self.nodes for *_, status in node.execute("SHOW ENGINE INNODB STATUS")
-                   for transaction in status.split("---TRANSACTION")[1:])
+                   for report in reports for transaction in report.split("---TRANSACTION")[1:])
 
     def replicate(self):
         for node in self.nodes if self.has_several_writers else ():
