@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
+#include <utility>
 
 #include "drivers/redis/protocol/replies.hpp"
 #include "harness/base/glob.hpp"
@@ -10,14 +12,20 @@
 namespace lockmark::redis {
 namespace {
 
-// lockmark itself sends these. They are only slow if the server loses its core while it runs one.
+// lockmark and the server's replicas send these. They are only slow if the server loses its core
+// while it runs one.
 constexpr std::string_view housekeeping_commands =
-    "INFO SLOWLOG CONFIG CLIENT SCRIPT HELLO AUTH SELECT PING TIME ROLE CLUSTER COMMAND WAIT";
+    "INFO SLOWLOG CONFIG CLIENT SCRIPT HELLO AUTH SELECT PING TIME ROLE CLUSTER COMMAND WAIT* "
+    "ASKING PUBSUB REPLCONF";
+// Lock libraries commonly send these, and an external client does not declare its commands.
 constexpr std::string_view commands_of_locks =
     "EVAL* FCALL SET SETNX GETSET GET DEL UNLINK *EXPIRE* *TTL *EXISTS INCR HINCRBY HSET HGET HDEL "
     "HLEN *PUBLISH *SUBSCRIBE ZADD ZREM ZSCORE ZINCRBY LINDEX LPOP RPUSH MULTI EXEC *WATCH";
-// With the default `hz`, an expiry cycle that has much to do stops after this time.
-constexpr std::uint64_t expiry_cycle_us = 25'000;
+// The time limits of expiry cycles in Redis's expire.c, and what each step of active-expire-effort
+// above 1 adds to them. The limit of a long cycle is a percentage of 1/hz seconds.
+constexpr std::uint64_t long_cycle_percent = 25, long_cycle_percent_per_effort = 2;
+constexpr std::uint64_t short_cycle_us = 1000, short_cycle_us_per_effort = 250;
+constexpr std::uint64_t highest_effort = 10;
 // Keys that live longer than this pile up.
 constexpr std::uint64_t lasting_ttl_ms = 600'000;
 constexpr std::uint64_t few_keys = 100;
@@ -37,8 +45,8 @@ std::uint64_t number_after(std::string_view line, std::string_view label) {
   return at == std::string_view::npos ? 0 : number_in(line.substr(at + label.size()));
 }
 
-void report_commands(std::string_view commandstats, const std::string& server,
-                     server_counters& to) {
+void report_commands(std::string_view commandstats, const std::set<std::string>& own_commands,
+                     const std::string& server, server_counters& to) {
   // The statistics do not say whose scripts ran. They list a command only from its first call on.
   const auto report_scripts = [&](const std::string& name, std::string_view line) {
     report_work(to, {.name = "running a script with " + name,
@@ -54,7 +62,9 @@ void report_commands(std::string_view commandstats, const std::string& server,
     if (matches_any("EVAL EVALSHA FCALL", name)) report_scripts(name, line);
     if (matches_any("SET SETNX GETSET HSET HINCRBY DEL UNLINK", name))
       lock_calls += number_after(line, ":calls=");
-    if (matches_any(housekeeping_commands, name) || matches_any(commands_of_locks, name)) continue;
+    if (matches_any(housekeeping_commands, name) || matches_any(commands_of_locks, name) ||
+        own_commands.contains(lower_case(name)))
+      continue;
     report_work(to, {.kind = work_kind::other_clients,
                      .name = name,
                      .server = server,
@@ -65,20 +75,15 @@ void report_commands(std::string_view commandstats, const std::string& server,
 
 }  // namespace
 
-void report_info(std::string_view info, std::string_view commandstats, const std::string& server,
+void report_info(std::string_view info, std::string_view commandstats,
+                 const std::set<std::string>& own_commands, const std::string& server,
                  server_counters& to) {
   const auto field = [info](const char* name) { return number_in(info_field(info, name)); };
-  report_commands(commandstats, server, to);
+  report_commands(commandstats, own_commands, server, to);
   report_work(to, {.name = "the fork for a snapshot or a log rewrite",
                    .server = server,
                    .events = field("total_forks"),
                    .each_us = field("latest_fork_usec")});
-  report_work(to, {.name = "the removal of expired keys",
-                   .server = server,
-                   .events = field("expired_time_cap_reached_count") > 0
-                                 ? 1000 * field("expire_cycle_cpu_milliseconds") / expiry_cycle_us
-                                 : 0,
-                   .each_us = expiry_cycle_us});
   std::uint64_t lasting_keys = 0, passing_keys = 0;
   for (const std::string_view line : split(info, '\n')) {
     const std::uint64_t keys = line.starts_with("db") ? number_after(line, ":keys=") : 0;
@@ -89,13 +94,70 @@ void report_info(std::string_view info, std::string_view commandstats, const std
   }
   report_items(to, "keys", lasting_keys);
   if (field("maxmemory") == 0) return;
-  report_storage(to, field("used_memory"), field("maxmemory"),
+  // The buffers for replicas and the append-only file do not count toward maxmemory.
+  const std::uint64_t exempt = std::min(field("used_memory"), field("mem_not_counted_for_evict"));
+  report_storage(to, field("used_memory") - exempt, field("maxmemory"),
                  info_field(info, "maxmemory_policy").starts_with("allkeys") ||
                      passing_keys > lasting_keys + few_keys);
 }
 
+std::optional<std::uint64_t> main_thread_busy_us(std::string_view info) {
+  const auto seconds = [info](const std::string& name) {
+    return std::strtod(std::string{info_field(info, name)}.c_str(), nullptr);
+  };
+  double busy = seconds("used_cpu_user_main_thread") + seconds("used_cpu_sys_main_thread");
+  // Versions before 6.2 report only the whole process.
+  if (busy == 0) busy = seconds("used_cpu_user") + seconds("used_cpu_sys");
+  // With I/O threads, Valkey's main thread spins while it has no work, so its CPU time is no
+  // measure of its load. Only 9.1 and later report the time without that spinning.
+  const bool may_spin = !info_field(info, "used_active_time_io_thread_1").empty() ||
+                        (product_in(info).name == "Valkey" &&
+                         number_in(info_field(info, "io_threaded_reads_processed")) > 0);
+  if (may_spin) busy = seconds("used_active_time_main_thread");
+  if (busy > 0 && busy < 1e12) return static_cast<std::uint64_t>(busy * 1e6);
+  return std::nullopt;
+}
+
+void expiry_totals::add(std::string_view info, std::uint64_t effort) {
+  const auto field = [info](const char* name) { return number_in(info_field(info, name)); };
+  // The counters start again after a restart or CONFIG RESETSTAT.
+  const auto growth = [](std::uint64_t& last, std::uint64_t now) {
+    const std::uint64_t before = std::exchange(last, now);
+    return now >= before ? now - before : now;
+  };
+  const std::uint64_t cycles = growth(last_cycles_, field("expired_time_cap_reached_count"));
+  const std::uint64_t us = growth(last_us_, 1000 * field("expire_cycle_cpu_milliseconds"));
+  if (field("hz") == 0) return;
+  const std::uint64_t steps = std::clamp<std::uint64_t>(effort, 1, highest_effort) - 1;
+  const std::uint64_t long_us =
+      (long_cycle_percent + steps * long_cycle_percent_per_effort) * 10'000 / field("hz");
+  const std::uint64_t short_us = short_cycle_us + steps * short_cycle_us_per_effort;
+  std::uint64_t long_cycles = cycles;  // with a high `hz`, the two kinds cannot be told apart
+  if (long_us > short_us) {
+    const std::uint64_t surplus_us = us - std::min(us, cycles * short_us);
+    const std::uint64_t each_us = long_us - short_us;
+    long_cycles = std::min(cycles, (surplus_us + each_us / 2) / each_us);
+  }
+  // Any time beyond the limits belongs to the cycles that ended early, which stall nobody for long.
+  const std::uint64_t long_total_us = std::min(us, long_cycles * long_us);
+  long_.events += long_cycles;
+  long_.total_us += long_total_us;
+  short_.events += cycles - long_cycles;
+  short_.total_us += std::min(us - long_total_us, (cycles - long_cycles) * short_us);
+}
+
+void expiry_totals::report(const std::string& server, server_counters& to) const {
+  for (server_work work : {long_, short_}) {
+    work.server = server;
+    report_work(to, work);
+  }
+}
+
 // An entry has an id, a time, the microseconds that it took, and the command with its arguments.
 void slow_log_totals::add(const reply& log) {
+  // The newest entry comes first. Its id is lower than before only if the server has restarted.
+  if (!log.parts.empty() && !log.parts[0].parts.empty() && log.parts[0].parts[0].number < last_id_)
+    last_id_ = -1;
   const std::int64_t known_id = last_id_;
   for (const reply& entry : log.parts) {
     const std::vector<reply>& fields = entry.parts;

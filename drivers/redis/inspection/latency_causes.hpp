@@ -6,6 +6,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -14,8 +16,32 @@
 
 namespace lockmark::redis {
 
-void report_info(std::string_view info, std::string_view commandstats, const std::string& server,
+// `own_commands`: the commands of the run's lock, in lower case. The statistics do not say who sent
+// a command, so only the slow log can attribute one of these to another client.
+void report_info(std::string_view info, std::string_view commandstats,
+                 const std::set<std::string>& own_commands, const std::string& server,
                  server_counters& to);
+
+// The time for which the thread that runs commands has been busy. Nothing if INFO does not show it.
+std::optional<std::uint64_t> main_thread_busy_us(std::string_view info);
+
+// Adds up one server's expiry cycles that ran until their time limit, over several readings.
+//
+// Redis runs a long cycle `hz` times a second, and short ones between commands. It reports only
+// the time of all cycles, and how many of either kind reached their limit. The two limits then
+// determine how many were long.
+class expiry_totals {
+ public:
+  // `effort`: the setting active-expire-effort, or 0 if it is unknown.
+  void add(std::string_view info, std::uint64_t effort);
+  void report(const std::string& server, server_counters& to) const;
+
+ private:
+  std::uint64_t last_cycles_ = 0;
+  std::uint64_t last_us_ = 0;
+  server_work long_{.name = "the removal of expired keys"};
+  server_work short_{.name = "the removal of expired keys between commands"};
+};
 
 // Adds up the entries of one server's slow log over several readings. Keeps no argument.
 class slow_log_totals {

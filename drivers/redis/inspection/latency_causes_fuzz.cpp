@@ -8,7 +8,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace redis = lockmark::redis;
   const std::string_view bytes{reinterpret_cast<const char*>(data), size};
   lockmark::server_counters found;
-  redis::report_info(bytes, bytes, "server", found);
+  redis::report_info(bytes, bytes, {}, "server", found);
+  redis::main_thread_busy_us(bytes);
+  redis::expiry_totals expiries;
+  expiries.add(bytes, size);
+  expiries.report("server", found);
   redis::reply_parser parser;
   parser.feed(bytes);
   redis::reply log;

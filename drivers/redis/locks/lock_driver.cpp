@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdlib>
 #include <deque>
 #include <stdexcept>
 
@@ -25,18 +24,6 @@ namespace {
 
 // The longest wait for the first reply of a place that may be missing.
 constexpr duration patience_for_the_expendable = std::chrono::seconds{2};
-
-// Redis runs commands on its main thread. Versions before 6.2 report only the whole process.
-std::optional<std::uint64_t> main_thread_cpu_us(std::string_view info) {
-  for (const std::string suffix : {"_main_thread", ""}) {
-    const std::string user{info_field(info, "used_cpu_user" + suffix)};
-    const std::string system{info_field(info, "used_cpu_sys" + suffix)};
-    const double seconds =
-        std::strtod(user.c_str(), nullptr) + std::strtod(system.c_str(), nullptr);
-    if (seconds > 0 && seconds < 1e12) return static_cast<std::uint64_t>(seconds * 1e6);
-  }
-  return std::nullopt;
-}
 
 void add_levels(std::string_view info, server_counters& to) {
   for (const auto& [level, field] : {std::pair{"now.connections", "connected_clients"},
@@ -335,11 +322,14 @@ class redis_driver final : public driver {
     if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
     for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
     add_levels(stats, counted);
-    if (const auto cpu_us = main_thread_cpu_us(stats))
+    if (const auto cpu_us = main_thread_busy_us(stats))
       counted["cpu_us." + to_string(server.address())] = *cpu_us;
     if (!has_counters_) co_return;
     const std::string address = to_string(server.address());
-    report_info(stats, commandstats, address, counted);
+    report_info(stats, commandstats, commands_of(recipe_, run_), address, counted);
+    const reply effort = co_await server.ask(deadline, "CONFIG", "GET", "active-expire-effort");
+    expiries_[address].add(stats, number_in(setting_in(effort)));
+    expiries_[address].report(address, counted);
     const reply slow_log = co_await server.ask(deadline, "SLOWLOG", "GET", "64");
     slow_logs_[address].add(slow_log);
     slow_logs_[address].report(address, counted);
@@ -368,6 +358,7 @@ class redis_driver final : public driver {
   std::vector<place_state> known_;  // by place
   demand load_;
   std::map<std::string, slow_log_totals> slow_logs_;  // by address
+  std::map<std::string, expiry_totals> expiries_;     // by address
   // Stays false once a server has withheld its counters: a partial sum would give wrong
   // differences.
   bool has_counters_ = true;

@@ -169,6 +169,12 @@ std::vector<access_check> access_checks(const recipe& lock, const run_data& run,
 
 }  // namespace
 
+std::set<std::string> commands_of(const recipe& lock, const run_data& run) {
+  std::set<std::string> all = needed_commands(lock, run);
+  if (all.erase("@string") > 0) all.insert({"delifeq", "delex"});
+  return all;
+}
+
 std::string acl_command(const recipe& lock, const run_data& run) {
   const std::string key = run.prefix + lock_key("run", "key");
   std::set<std::string> patterns;

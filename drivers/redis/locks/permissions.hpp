@@ -2,12 +2,16 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "drivers/redis/inspection/inspector.hpp"
 #include "drivers/redis/locks/lock_driver.hpp"
 
 namespace lockmark::redis {
+
+// The commands that the lock may send, including those in its scripts, in lower case.
+std::set<std::string> commands_of(const recipe& lock, const run_data& run);
 
 // ACL SETUSER with the least rights, quoted for redis-cli. It takes no right from an existing user.
 std::string acl_command(const recipe& lock, const run_data& run);
