@@ -10,7 +10,7 @@ lockmark_library(lm_zookeeper OPTIMIZE O2
     connection/server_stream.cpp connection/sockets.cpp inspection/quota.cpp
     inspection/control_session.cpp inspection/inspect.cpp admin.cpp inspection/sampler.cpp
     inspection/preflight.cpp locks/driver.cpp locks/persistent.cpp locks/ephemeral.cpp
-    locks/sequential.cpp locks/semaphore.cpp locks/multi.cpp
+    locks/sequential.cpp locks/semaphore.cpp locks/multi.cpp inspection/statistics.cpp
   USES lm_async lm_tls lm_config fmt::fmt ${ZOOKEEPER_ST} ${SASL2})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(connection/session_socket.cpp PROPERTIES
@@ -20,6 +20,7 @@ target_link_libraries(lm_zookeeper PUBLIC lm_cluster_watch)
 lockmark_test(zookeeper_unit_test
   SOURCES connection/frames_test.cpp connection/paths_test.cpp connection/servers_test.cpp
     connection/session_socket_test.cpp inspection/preflight_test.cpp inspection/quota_test.cpp
+    inspection/statistics_test.cpp
   USES lm_zookeeper LABELS unit)
 # No server that is a real one, but sockets and real time.
 lockmark_test(zookeeper_hostile_test SOURCES connection/hostile_test.cpp USES lm_zookeeper LABELS
@@ -49,5 +50,7 @@ endforeach()
 lockmark_fuzz(paths_fuzz SOURCES connection/paths_fuzz.cpp connection/paths.cpp USES fmt::fmt)
 lockmark_fuzz(zookeeper_quota_fuzz SOURCES inspection/zookeeper_quota_fuzz.cpp inspection/quota.cpp
     USES fmt::fmt)
+lockmark_fuzz(statistics_fuzz SOURCES inspection/statistics_fuzz.cpp inspection/statistics.cpp
+  USES lm_async lm_base fmt::fmt)
 lockmark_fuzz(frames_fuzz SOURCES connection/frames_fuzz.cpp connection/frames.cpp USES fmt::fmt
     LONGEST 128)

@@ -8,7 +8,6 @@
 
 #include "drivers/zookeeper/connection/four_letter.hpp"
 #include "drivers/zookeeper/inspection/preflight.hpp"
-#include "harness/server_work.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -52,29 +51,16 @@ finding word_unavailable(std::string_view what, std::string_view word) {
       .unchecked = true};
 }
 
-// Since 3.6, `mntr` has the count and the sum in milliseconds of each timer.
-void report_timers(std::map<std::string, std::uint64_t> mntr, const std::string& server,
-                   server_counters& to) {
-  const auto report = [&](const std::string& timer, work_kind kind, work_effect effect,
-                          const char* name) {
-    if (!mntr.contains("zk_cnt_" + timer)) return;
-    report_work(
-        to, {kind, effect, name, server, mntr["zk_cnt_" + timer], 1000 * mntr["zk_sum_" + timer]});
-  };
-  report("fsynctime", work_kind::log_sync, work_effect::delays_writes, "the log sync");
-  report("quorum_ack_latency", work_kind::replication, work_effect::delays_writes,
-         "waiting for a quorum of the members");
-  report("jvm_pause_time_ms", work_kind::background, work_effect::stalls_server,
-         "a pause of the JVM");
-  if (mntr.contains("zk_znode_count")) report_items(to, "nodes", mntr["zk_znode_count"]);
-}
-
 }  // namespace
 
 task<description> describe_servers(loop& l, servers where, duration session_timeout,
                                    time_point deadline) {
-  const auto srvr = co_await ask_all(l, where.hosts, "srvr", l.now() + (deadline - l.now()) / 2);
-  const auto conf = co_await ask_all(l, where.hosts, "conf", deadline);
+  const duration share = (deadline - l.now()) / 3;
+  const auto srvr = co_await ask_all(l, where.hosts, "srvr", l.now() + share);
+  const auto conf = co_await ask_all(l, where.hosts, "conf", l.now() + share);
+  const auto mntr = co_await ask_all(l, where.hosts, "mntr", l.now() + share);
+  const bool skips_sync = std::ranges::any_of(
+      mntr, [](const word_answer& a) { return writes_without_sync(read_statistics(a.text)); });
   // The first server that has the field decides.
   const auto known = [](const std::vector<word_answer>& answers, std::string_view separator,
                         std::string_view name) {
@@ -93,8 +79,8 @@ task<description> describe_servers(loop& l, servers where, duration session_time
       {"server.name", "ZooKeeper"},
       {"server.version", version.substr(0, version.find('-'))},
       {"server.mode", fmt::format("{}", fmt::join(modes, ", "))},
-      // What ZooKeeper does unless it was started with forceSync=no, which it does not tell.
-      {"server.durability", "each change"},
+      // Without `mntr`, this assumes the default of forceSync.
+      {"server.durability", skips_sync ? "as the kernel writes" : "each change"},
       {"zookeeper.tickTime", known(conf, "=", "tickTime")},
       {"zookeeper.minSessionTimeout", known(conf, "=", "minSessionTimeout")},
       {"zookeeper.maxSessionTimeout", known(conf, "=", "maxSessionTimeout")},
@@ -119,23 +105,17 @@ task<description> describe_servers(loop& l, servers where, duration session_time
   co_return is;
 }
 
-task<server_counters> read_counters(loop& l, servers where, time_point deadline) {
+task<server_counters> read_counters(loop& l, servers where, pause_history& pauses,
+                                    time_point deadline) {
   server_counters sum;
   const auto answers = co_await ask_all(l, where.hosts, "mntr", deadline);
-  for (std::size_t server = 0; server < answers.size(); ++server) {
-    const auto mntr = numbers_in(answers[server].text, "\t");
-    report_timers(mntr, to_string(where.hosts[server]), sum);
-    for (const auto& [name, value] : mntr) {
-      if (name == "zk_sum_fsynctime")
-        sum["fsync_us." + to_string(where.hosts[server])] = 1000 * value;
-      if (name == "zk_num_alive_connections") sum["now.connections"] += value;
-      if (name == "zk_watch_count") sum["now.watches"] += value;
-      constexpr std::string_view prefix = "zk_";
-      sum[name.starts_with(prefix) ? name.substr(prefix.size()) : name] += value;
-    }
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const statistics mntr = read_statistics(answers[i].text);
+    const std::string server = to_string(where.hosts[i]);
+    report_statistics(mntr, server, sum);
+    pauses[server].add(mntr);
+    pauses[server].report(server, sum);
   }
-  if (const auto received = sum.find("packets_received"); received != sum.end())
-    sum["commands"] = received->second;
   co_return sum;
 }
 
@@ -172,8 +152,9 @@ task<std::vector<finding>> check_servers(loop& l, servers where, std::uint64_t s
     found.push_back(*down);
   if (std::ranges::none_of(limits, [](const auto& n) { return n.has_value(); }))
     found.push_back(word_unavailable("maxClientCnxns and tickTime", "conf"));
-  const server_counters counters = co_await read_counters(l, where, l.now() + each);
-  if (counters.empty()) found.push_back(word_unavailable("the servers' request counts", "mntr"));
+  const auto mntr = co_await ask_all(l, where.hosts, "mntr", l.now() + each);
+  if (std::ranges::all_of(mntr, [](const auto& a) { return read_statistics(a.text).empty(); }))
+    found.push_back(word_unavailable("the servers' request counts", "mntr"));
   co_return found;
 }
 

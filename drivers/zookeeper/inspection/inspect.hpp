@@ -3,6 +3,7 @@
 #pragma once
 
 #include "drivers/zookeeper/connection/servers.hpp"
+#include "drivers/zookeeper/inspection/statistics.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::zookeeper {
@@ -12,7 +13,10 @@ task<description> describe_servers(loop& l, servers where, duration session_time
                                    time_point deadline);
 
 // Sums over all servers, because each counts only the requests that it received itself.
-task<server_counters> read_counters(loop& l, servers where, time_point deadline);
+// `pauses` carries the earlier readings, and must outlive the task.
+using pause_history = std::map<std::string, pause_totals>;  // by server
+task<server_counters> read_counters(loop& l, servers where, pause_history& pauses,
+                                    time_point deadline);
 
 // False also if the servers do not list their connections.
 task<bool> is_session_connected(loop& l, servers where, std::uint64_t session, time_point deadline);

@@ -135,7 +135,7 @@ class zookeeper_driver final : public driver {
   }
 
   task<server_counters> counters(loop& l, time_point deadline) override {
-    return read_counters(l, where_, deadline);
+    return read_counters(l, where_, pauses_, deadline);
   }
 
  private:
@@ -277,6 +277,7 @@ class zookeeper_driver final : public driver {
   const key_space keys_;
   std::vector<std::string> parts_;  // the nodes below each key
   std::atomic<run_nodes> nodes_ = run_nodes::unknown;
+  pause_history pauses_;
 };
 
 }  // namespace
