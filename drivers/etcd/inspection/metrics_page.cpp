@@ -7,6 +7,7 @@
 #include <asio/error.hpp>
 #include <charconv>
 #include <chrono>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -52,10 +53,19 @@ std::uint64_t whole_gauge(std::string_view page, const std::string& name, double
   return value < 1e18 ? static_cast<std::uint64_t>(value) : 0;
 }
 
-// The mean round trip to the peer that completes a majority. 0 for a single member.
+// etcd's samples of a peer's round trip are a moving average that starts at zero. Two probers each
+// add one after 5 s and then every 30 s, with 13%, 66%, 88%, 95% ... of the real value. Together,
+// the shortfalls equal this many samples.
+constexpr double missing_round_trips = 2.8;
+// The first two rounds depend too much on the first probe, which also opens the connection.
+constexpr std::uint64_t fewest_round_trips = 6;
+
+// The mean round trip to the peer that completes a majority. 0 for a single member, or if a peer
+// has too few samples.
 std::uint64_t quorum_round_trip_us(std::string_view page) {
   const std::string timer = "etcd_network_peer_round_trip_time_seconds";
   const std::string start = timer + "_count{";
+  constexpr std::uint64_t unreached = std::numeric_limits<std::uint64_t>::max();
   std::vector<std::uint64_t> means_us;
   for (std::string_view rest = page; !rest.empty();) {
     const std::string_view line = next_line(rest);
@@ -64,11 +74,16 @@ std::uint64_t quorum_round_trip_us(std::string_view page) {
     const auto name = [&](const char* part) {
       return fmt::format("{}_{}{{To=\"{}\"}}", timer, part, peer);
     };
-    const std::uint64_t probes = whole_gauge(page, name("count"));
-    if (probes > 0) means_us.push_back(whole_gauge(page, name("sum"), 1e6) / probes);
+    const std::uint64_t samples = whole_gauge(page, name("count"));
+    if (samples < fewest_round_trips) return 0;
+    const double weight = static_cast<double>(samples) - missing_round_trips;
+    // A peer that was never reached has only zeros, and cannot be part of a majority.
+    const std::uint64_t mean_us = whole_gauge(page, name("sum"), 1e6 / weight);
+    means_us.push_back(mean_us > 0 ? mean_us : unreached);
   }
   std::ranges::sort(means_us);
-  return means_us.empty() ? 0 : means_us[(means_us.size() - 1) / 2];
+  const std::uint64_t deciding_us = means_us.empty() ? 0 : means_us[(means_us.size() - 1) / 2];
+  return deciding_us == unreached ? 0 : deciding_us;
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "drivers/etcd/inspection/metrics_page.hpp"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 namespace lockmark::etcd {
@@ -34,6 +35,31 @@ TEST(metrics_page, leaves_maintenance_calls_out_of_the_total) {
       "grpc_server_msg_received_total{grpc_method=\"Status\","
       "grpc_service=\"etcdserverpb.Maintenance\"} 5\n");
   EXPECT_EQ(all, (server_counters{{"cmd.Status", 5}, {"commands", 0}}));
+}
+
+// The round trip that a leader reports, given each peer's count and sum of samples. 0 if unknown.
+double round_trip_ms(std::initializer_list<std::pair<int, double>> peers) {
+  std::string text = "etcd_server_is_leader 1\n";
+  for (int id = 0; const auto& [count, sum] : peers) {
+    text += fmt::format("{0}_sum{{To=\"{1}\"}} {2}\n{0}_count{{To=\"{1}\"}} {3}\n",
+                        "etcd_network_peer_round_trip_time_seconds", ++id, sum, count);
+  }
+  server_counters found;
+  report_member(text, "a", found);
+  return static_cast<double>(found["report.last.us.21the round trip between the members@a"]) / 1000;
+}
+
+// The samples are from the first minutes of two members with a round trip of about 43.5 ms.
+TEST(metrics_page, corrects_the_round_trip_of_a_young_cluster) {
+  EXPECT_EQ(round_trip_ms({{2, 0.010779}}), 0);
+  EXPECT_EQ(round_trip_ms({{4, 0.066779}}), 0);
+  EXPECT_NEAR(round_trip_ms({{6, 0.141922}}), 43.5, 1);
+  EXPECT_NEAR(round_trip_ms({{12, 0.398344}}), 43.5, 1);
+}
+
+TEST(metrics_page, takes_an_unreached_peer_for_the_slowest) {
+  EXPECT_NEAR(round_trip_ms({{60, 0}, {12, 0.398344}}), 43.5, 1);
+  EXPECT_EQ(round_trip_ms({{60, 0}}), 0);
 }
 
 TEST(metrics_page, has_gauges) {
