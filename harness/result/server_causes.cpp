@@ -214,9 +214,11 @@ std::vector<message> server_costs(const result& r) {
   }
   const bool has_slow_calls =
       std::ranges::count(r.account.named, cause_kind::slow_acquire, &cause::kind) > 0;
+  const auto syncs_each_change = [](const description::value_type& fact) {
+    return fact.first == "server.durability" && fact.second.starts_with("each change");
+  };
   const bool syncs_unseen =
-      std::ranges::count(r.server_is, description::value_type{"server.durability", "each change"}) >
-          0 &&
+      std::ranges::any_of(r.server_is, syncs_each_change) &&
       std::ranges::count(r.server_did.work, work_kind::log_sync, &server_work::kind) == 0;
   if (has_slow_calls && syncs_unseen && r.job.rtt == duration{})
     costs.push_back({"cost_unseen_sync", {}});

@@ -10,10 +10,10 @@ namespace lockmark::cli {
 report::row with_backend_labels(report::row r) {
   const std::string_view name = backend_of(r.lock);
   // Only a built-in lock is known to write in its transactions.
-  const bool syncs_commits = r.durability == "each commit";
+  const bool syncs_commits = r.durability.starts_with("each commit");
   const bool inserts_rows = options_text(r).find("rows=on_demand") != std::string::npos;
   if (!r.durability.empty() && (r.writes() || !syncs_commits || !r.is_external())) {
-    r.syncs_to_disk = (syncs_commits || r.durability == "each change") &&
+    r.syncs_to_disk = (syncs_commits || r.durability.starts_with("each change")) &&
                       (inserts_rows || r.writes() ||
                        !matches_any(backends::of<&backend::unlogged_locks>(name), r.lock));
   }

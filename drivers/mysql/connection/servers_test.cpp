@@ -82,8 +82,10 @@ std::string with(std::string flushed, std::string logs, std::string synced) {
 TEST(durability, is_as_both_logs_are_synced) {
   EXPECT_EQ(with("1", "OFF", "0"), "each commit");
   EXPECT_EQ(with("1", "ON", "1"), "each commit");
-  EXPECT_EQ(with("1", "1", "0"), "as the kernel writes");
-  EXPECT_EQ(with("1", "ON", "100"), "all but 100 commits");
+  EXPECT_EQ(with("1", "1", "0"), "each commit (redo log only)");
+  EXPECT_EQ(with("1", "ON", "100"), "each commit (redo log only)");
+  EXPECT_EQ(with("3", "OFF", "0"), "each commit");
+  EXPECT_EQ(with("3", "ON", "0"), "each commit");
   EXPECT_EQ(with("2", "ON", "1"), "all but 1 s");
   EXPECT_EQ(with("0", "OFF", "0"), "all but 1 s");
 }

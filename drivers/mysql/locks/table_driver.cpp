@@ -23,6 +23,7 @@ namespace {
 constexpr std::string_view settings_query =
     "SHOW VARIABLES WHERE Variable_name IN ('version','version_comment','tx_isolation',"
     "'transaction_isolation','innodb_flush_log_at_trx_commit','sync_binlog','log_bin',"
+    "'innodb_flush_log_at_timeout','innodb_flush_method',"
     "'innodb_rollback_on_timeout','innodb_deadlock_detect','innodb_buffer_pool_size',"
     "'innodb_snapshot_isolation','wsrep_sync_wait','group_replication_consistency',"
     "'max_connections','thread_handling','wait_timeout','wsrep_on','wsrep_provider_version',"
@@ -40,6 +41,13 @@ constexpr std::string_view counters_query =
     "'wsrep_flow_control_paused_ns','Rpl_semi_sync_master_tx_waits',"
     "'Rpl_semi_sync_master_tx_wait_time','Rpl_semi_sync_source_tx_waits',"
     "'Rpl_semi_sync_source_tx_wait_time')";
+
+// MySQL has these two only as InnoDB metrics, which need the PROCESS privilege. They get the names
+// of MariaDB's status variables.
+constexpr std::string_view innodb_metrics_query =
+    "SELECT IF(NAME='lock_deadlocks', 'Innodb_deadlocks', 'Innodb_history_list_length'), `COUNT` "
+    "FROM information_schema.INNODB_METRICS "
+    "WHERE NAME IN ('lock_deadlocks','trx_rseg_history_len') AND STATUS='enabled'";
 
 // Keys whose commits are asked for by one statement.
 constexpr std::uint32_t counted_at_once = 1000;
@@ -70,14 +78,18 @@ task<answer> read_commit_counts(connection& c, std::string select, time_point de
 std::string durability_of(const description& said) {
   const std::string flushed = setting(said, "server.innodb_flush_log_at_trx_commit");
   const std::string logs = setting(said, "server.log_bin");
-  const std::string synced = setting(said, "server.sync_binlog");
   if (flushed.empty() || logs.empty()) return "";
-  if (flushed != "1") return "all but 1 s";
+  if (setting(said, "server.innodb_flush_method") == "nosync") return "as the kernel writes";
+  // Only MariaDB has this value, which syncs both the prepare and the commit record.
+  if (flushed == "3") return "each commit";
+  if (flushed != "1") {
+    const auto every_s = whole_number(setting(said, "server.innodb_flush_log_at_timeout"));
+    return fmt::format("all but {} s", std::max<std::uint64_t>(1, every_s.value_or(1)));
+  }
   const bool has_log = logs == "ON" || logs == "1";
+  const std::string synced = setting(said, "server.sync_binlog");
   if (!has_log || synced == "1") return "each commit";
-  if (synced.empty()) return "";
-  if (synced == "0") return "as the kernel writes";
-  return fmt::format("all but {} commits", synced);
+  return synced.empty() ? "" : "each commit (redo log only)";
 }
 
 table_driver::table_driver(const driver_setup& setup, layout how, concerns about, maker make)
@@ -166,13 +178,13 @@ task<server_counters> table_driver::counters(loop& l, time_point deadline) {
   if (lifecycle_.balanced()) co_return totals;  // each call could reach another server
   inspector server{l, *way_};
   co_await server.connect(deadline);
-  const variables status = co_await server.show(std::string{counters_query}, deadline);
+  variables status = co_await server.show(std::string{counters_query}, deadline);
+  if (status.contains("Innodb_row_lock_waits") && !status.contains("Innodb_deadlocks")) {
+    const answer metrics = co_await server.query(std::string{innodb_metrics_query}, deadline);
+    status.merge(read_variables(metrics));
+  }
   for (const auto& [name, value] : status) {
     if (const auto total = whole_number(value)) totals[counter_name(name)] = *total;
-  }
-  if (status.contains("Innodb_row_lock_waits") && !status.contains("Innodb_deadlocks")) {
-    const answer metric = co_await server.query(deadlocks_query, deadline);
-    if (const auto total = whole_number(metric.scalar())) totals["innodb_deadlocks"] = *total;
   }
   for (const char* name : {"commands", "cmd.select"}) {
     if (totals.contains(name)) totals[name] -= std::min(totals[name], sampling_queries_);

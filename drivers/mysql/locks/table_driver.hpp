@@ -76,9 +76,9 @@ struct preflight_result {
 task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
                                time_point deadline);
 
-// What committed changes survive when the server's machine loses power, in a few words, by the
-// settings that it told as "server.NAME"; empty: it did not tell them. A binary log, if there is
-// one, counts as well: after a crash, what is not in it is rolled back.
+// Describes in a few words when commits are synced, from the "server.NAME" settings. Empty if the
+// server did not report them. "(redo log only)" means that each commit waits for a sync, but crash
+// recovery still rolls back the transactions that are missing from the unsynced binary log.
 std::string durability_of(const description& said);
 
 }  // namespace lockmark::mysql

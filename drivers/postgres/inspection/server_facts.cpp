@@ -12,6 +12,7 @@ namespace {
 constexpr const char* settings_query =
     "SELECT name, setting FROM pg_settings WHERE name IN ('server_version', 'fsync',"
     "'synchronous_commit', 'full_page_writes', 'wal_sync_method', 'wal_level', 'commit_delay',"
+    "'wal_writer_delay',"
     "'synchronous_standby_names', 'max_connections', 'max_locks_per_transaction',"
     "'shared_buffers', 'autovacuum', 'checkpoint_timeout', 'deadlock_timeout', 'lock_timeout',"
     "'default_transaction_isolation', 'idle_in_transaction_session_timeout',"
@@ -44,6 +45,8 @@ constexpr auto wait_events = std::to_array<sql::wait_state>({
     {"ipc:syncrep", work_kind::replication, "waiting for a synchronous standby"},
     {"lock:relation", work_kind::other_clients, "a table lock"},
     {"io:datafile", work_kind::background, "reading and writing data files"},
+    // From PostgreSQL 18 on, a session waits here for its asynchronous reads.
+    {"io:aioio", work_kind::background, "reading and writing data files"},
 });
 
 task<sql::wait_sample> count_backends(loop& l, control_connection& c) {
@@ -56,7 +59,7 @@ task<sql::wait_sample> count_backends(loop& l, control_connection& c) {
 }
 
 // What is on the disk when the server says that a transaction is committed. Empty: unknown.
-std::string_view durability_of(const description& said) {
+std::string durability_of(const description& said) {
   const auto setting = [&said](std::string_view name) -> std::string_view {
     const auto told = std::ranges::find(said, name, &description::value_type::first);
     return told == said.end() ? "" : std::string_view{told->second};
@@ -65,7 +68,10 @@ std::string_view durability_of(const description& said) {
   const std::string_view commit = setting("server.synchronous_commit");
   if (synced.empty() || commit.empty()) return "";
   if (synced == "off") return "none";
-  return commit == "off" ? "all but 1 s" : "each commit";
+  if (commit != "off") return "each commit";
+  // An asynchronous commit reaches the disk within three cycles of the WAL writer.
+  const auto cycle_ms = whole_number(setting("server.wal_writer_delay"));
+  return cycle_ms ? fmt::format("all but {} s", (3 * *cycle_ms + 999) / 1000) : "";
 }
 
 }  // namespace
@@ -88,7 +94,7 @@ task<description> describe_server(control_connection& c, time_point deadline) {
   }
   const std::string process = co_await c.try_value("SELECT pg_backend_pid()", deadline);
   if (!process.empty()) facts.emplace_back("server.pooled", pooled ? "yes" : "no");
-  if (const std::string_view survives = durability_of(facts); !survives.empty()) {
+  if (const std::string survives = durability_of(facts); !survives.empty()) {
     facts.emplace_back("server.durability", survives);
   }
   co_return facts;

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/result/cause.hpp"
 #include "studies/table/rows/footnotes.hpp"
@@ -44,7 +45,8 @@ std::string or_dash(const std::string& text) {
 
 // JSON and CSV keep the stored values.
 std::string durability_text(const row& r) {
-  if (r.durability == "all but 1 s") return "may lose 1 s";
+  if (std::string_view rest = r.durability; take_prefix(rest, "all but "))
+    return "may lose " + std::string(rest);
   if (r.durability == "as the kernel writes") return "no fsync";
   return or_dash(r.durability);
 }

@@ -32,6 +32,7 @@ constexpr std::array phrases{
     phrase{"durability", "持久性"},
     phrase{"each change", "每次更改"},
     phrase{"each commit", "每次提交"},
+    phrase{"each commit (redo log only)", "每次提交（仅重做日志）"},
     phrase{"may lose 1 s", "最多丢 1 秒"},
     phrase{"no fsync", "不主动刷盘"},
     phrase{"valid", "有效"},
