@@ -1,0 +1,113 @@
+"""lockmark interprets the settings and statistics of real servers as the servers mean them."""
+import signal
+import socket
+import subprocess
+import time
+
+from administration import free_port, redis, sql, zookeeper_mode
+from support import Case, Servers, main, wait_for
+
+SHORT = ["--set", "stop.duration=200ms"]
+
+
+def mntr(port):
+    with socket.create_connection(("127.0.0.1", port)) as server:
+        server.sendall(b"mntr")
+        return dict(line.split("\t") for line in server.makefile().read().splitlines())
+
+
+def work_of(run):
+    return {work["name"]: work for work in run["server"]["work"]}
+
+
+class Quick(Case):
+    def measure(self, servers, *options):
+        done, runs = self.run_unstalled("small.yaml", "--on", servers.url, *options)
+        self.assertEqual(len(runs), 1, done.text)
+        return runs[0]
+
+    def durability(self, servers, *options):
+        return self.measure(servers, *SHORT, *options)["provenance"]["server"]["server.durability"]
+
+    def measure_during(self, url, action):
+        """Calls `action` once the load has started, and then stops the run."""
+        process = self.start("run", "small.yaml", "--on", url, "--set", "stop.duration=2m",
+                             "--out", "out")
+        self.assertTrue(any("measuring" in line for line in process.stderr))
+        action()
+        process.send_signal(signal.SIGINT)
+        self.finish(process)
+        [run] = self.runs("out")
+        return run
+
+    def test_mariadb_durability(self):
+        with Servers("mysql?log_bin=bin") as servers:
+            [name] = servers.ports
+            for settings, expected in (
+                    ("sync_binlog=0", "each commit (redo log only)"),
+                    ("innodb_flush_log_at_trx_commit=3", "each commit"),
+                    ("innodb_flush_log_at_trx_commit=2, GLOBAL innodb_flush_log_at_timeout=30",
+                     "all but 30 s")):
+                sql(servers, name, "SET GLOBAL " + settings)
+                self.assertEqual(self.durability(servers, "--lock", "mysql/for_update"), expected)
+
+    def test_postgres_durability_follows_the_wal_writer(self):
+        with Servers("postgres?synchronous_commit=off&wal_writer_delay=2s") as servers:
+            self.assertEqual(self.durability(servers), "all but 6 s")
+
+    def test_redis_durability_with_syncs_that_pause(self):
+        with Servers("redis?appendonly=yes&appendfsync=always") as servers:
+            redis(servers.port, "config", "set", "no-appendfsync-on-rewrite", "yes")
+            self.assertEqual(self.durability(servers), "each change (except while saving)")
+
+    def test_zookeeper_durability_without_a_sync(self):
+        with Servers("zookeeper?forceSync=no") as servers:
+            self.assertEqual(self.durability(servers), "as the kernel writes")
+
+    def test_the_commands_of_a_redis_lock_are_its_own(self):
+        with Servers("redis") as servers:
+            for lock in ("redisson_fair", "redisson_read", "redisson_fenced", "getset"):
+                run = self.measure(servers, *SHORT, "--lock", "redis/" + lock, "--wait", "2ms")
+                others = [name for name, work in work_of(run).items()
+                          if work["kind"] == "other_clients"]
+                self.assertEqual(others, [], lock)
+
+    def test_redis_expiry_cycles_follow_hz(self):
+        with Servers("redis?hz=100") as servers:
+            def expire_keys():
+                redis(servers.port, "eval",
+                      "for i = 1, 100000 do redis.call('set', 's' .. i, 1, 'px', 1) end", 0)
+                wait_for(lambda: int(redis(servers.port, "dbsize")) < 1000, "the keys to expire")
+
+            run = self.measure_during(servers.url, expire_keys)
+            cycles = work_of(run)["the removal of expired keys"]
+            self.assertTrue(1e6 <= cycles["total_ns"] / cycles["events"] <= 2.5e6, cycles)
+
+    def test_a_pause_of_the_jvm_is_one_event(self):
+        port = free_port()
+        (self.path / "zoo.cfg").write_text(
+            f"dataDir={self.path}/data\nclientPort={port}\nclientPortAddress=127.0.0.1\n"
+            "admin.enableServer=false\n4lw.commands.whitelist=*\njvm.pause.monitor=true\n")
+        server = self.enterContext(subprocess.Popen(
+            ["java", "-Xmx256m", "-cp", "/usr/share/java/zookeeper.jar",
+             "org.apache.zookeeper.server.ZooKeeperServerMain", self.path / "zoo.cfg"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.addCleanup(server.kill)
+        wait_for(lambda: zookeeper_mode(port), "ZooKeeper to start")
+
+        def pause():
+            server.send_signal(signal.SIGSTOP)
+            time.sleep(1.5)
+            server.send_signal(signal.SIGCONT)
+            wait_for(lambda: int(mntr(port)["zk_max_jvm_pause_time_ms"]) >= 900,
+                     "the monitor to record the pause")
+
+        run = self.measure_during(f"zookeeper://127.0.0.1:{port}", pause)
+        pauses = work_of(run)["a pause of the JVM"]
+        # A busy machine can add a pause in the reading before or after this one.
+        self.assertLessEqual(pauses["events"], 2)
+        self.assertGreaterEqual(pauses["total_ns"], 9e8)
+
+
+if __name__ == "__main__":
+    main()
