@@ -16,7 +16,7 @@ import pymysql
 
 READ = "SELECT sold FROM plain_stock WHERE id = 1"
 WRITE = "UPDATE plain_stock SET sold = {} WHERE id = 1"
-MOST_STEPS = 5  # of any strategy
+MOST_STEPS = 5  # fenced has this many, and the other strategies at most 3
 
 
 @dataclass
@@ -201,9 +201,9 @@ def one_after_another(first_steps, second_steps, interference=contextlib.nullcon
     return schedule
 
 
-def schedules(server):
+def schedules(server, strategy):
     """The ways to start two clients. Afterwards, they take turns to run as far as they can."""
-    counts = range(1, MOST_STEPS + 1)
+    counts = range(1, (MOST_STEPS if strategy is fenced else 3) + 1)
     for first, second in itertools.product(counts, counts):
         yield one_after_another(first, second)
     if server.has_several_writers:
@@ -220,7 +220,7 @@ def predict(server, strategy, isolation=None, lease_expires=False):
     with (ThreadPoolExecutor(2) as threads, server.connect(0) as one, server.connect(1) as other):
         one.execute("CREATE TABLE IF NOT EXISTS plain_stock (id INT PRIMARY KEY, sold INT, "
                     "version INT, token INT, changed TIMESTAMP(6))")
-        for schedule in schedules(server):
+        for schedule in schedules(server, strategy):
             one.execute("DELETE FROM plain_stock")
             one.execute("INSERT INTO plain_stock VALUES (1, 0, 0, 0, '2020-01-01')")
             server.replicate()

@@ -12,6 +12,7 @@ import shlex
 import sys
 import tempfile
 import time
+from collections import defaultdict
 from dataclasses import dataclass
 
 # Debian installs the SQL libraries only for the system's Python.
@@ -52,6 +53,10 @@ class Strategy:
     lease_expires: bool = False
     isolation: str = ""  # the job's own level
 
+    def needs_lag(self, server):
+        """Whether only a stale read can lose an update, which is rare on an idle cluster."""
+        return server.has_several_writers and self.name == "locked" and not self.lease_expires
+
     def arguments(self, server, redis):
         if self.name not in WRITE_MODES:
             backend = "mysql" if server.url.startswith("mysql") else "postgres"
@@ -63,7 +68,7 @@ class Strategy:
                     "resource.isolation": self.isolation}
         if self.lease_expires:
             keys |= {"lease": "2ms", "hold": "uniform(0ms, 12ms)"}
-        elif server.has_several_writers and self.name in WRITE_MODES:
+        if self.needs_lag(server):
             # A stale read loses an update only if the node catches up before the write.
             keys |= {"hold": "15ms", "stop.samples": 80}
         settings = [("--set", f"{key}={value}") for key, value in keys.items() if value]
@@ -97,12 +102,15 @@ class Comparison(Case):
     def compare_all(self, cases):
         (self.path / "job.yaml").write_text(JOB)
         self.redis = self.enterContext(Servers("redis"))
-        for topology in dict.fromkeys(configuration.topology for configuration, _ in cases):
+        plan = defaultdict(lambda: defaultdict(list))
+        for configuration, strategy in cases:
+            plan[configuration.topology][configuration].append(strategy)
+        for topology, configurations in plan.items():
             with sql_configurations.start(topology) as server:
-                for configuration, strategy in cases:
-                    if configuration.topology == topology:
+                for configuration, chosen in configurations.items():
+                    server.configure(configuration)
+                    for strategy in chosen:
                         with self.subTest(f"{configuration}: {strategy}"):
-                            server.configure(configuration)
                             self.compare(server, strategy)
 
     def compare(self, server, strategy):
@@ -130,8 +138,7 @@ class Comparison(Case):
         out = tempfile.mkdtemp(dir=self.path)
         process = self.start("run", "job.yaml", *strategy.arguments(server, self.redis),
                              "--set", f"stop.duration={duration}", "--quiet", "--out", out)
-        # Stale reads are rare on an idle cluster, so one node falls behind again and again.
-        while server.has_several_writers and process.poll() is None:
+        while strategy.needs_lag(server) and process.poll() is None:
             with server.lagging():
                 time.sleep(0.01)
             time.sleep(0.002)
