@@ -55,6 +55,7 @@ class Quick(OnMySql):
                                          "--duration", "3s")
         self.assertEqual(run["provenance"]["server"]["server.rpl_semi_sync_source_enabled"], "ON")
         self.assertIn("deadlocks: the server reported", json.dumps(run), done.text)
+        self.assertEqual(run["server"]["item_unit"], "unpurged transactions")
         self.assertNotIn("GRANT PROCESS", self.call("doctor", *lock).text)
         sql(mysql, "mysql", "REVOKE PROCESS ON *.* FROM lockmark@'127.0.0.1'")
         self.assertIn("GRANT PROCESS", self.call("doctor", *lock).text)

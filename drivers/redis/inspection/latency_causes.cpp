@@ -120,10 +120,10 @@ std::optional<std::uint64_t> main_thread_busy_us(std::string_view info) {
 
 void expiry_totals::add(std::string_view info, std::uint64_t effort) {
   const auto field = [info](const char* name) { return number_in(info_field(info, name)); };
-  // The counters start again after a restart or CONFIG RESETSTAT.
+  // A counter falls after a restart, a failover or CONFIG RESETSTAT. Its growth is then unknown.
   const auto growth = [](std::uint64_t& last, std::uint64_t now) {
     const std::uint64_t before = std::exchange(last, now);
-    return now >= before ? now - before : now;
+    return now - std::min(now, before);
   };
   const std::uint64_t cycles = growth(last_cycles_, field("expired_time_cap_reached_count"));
   const std::uint64_t us = growth(last_us_, 1000 * field("expire_cycle_cpu_milliseconds"));
@@ -155,9 +155,10 @@ void expiry_totals::report(const std::string& server, server_counters& to) const
 
 // An entry has an id, a time, the microseconds that it took, and the command with its arguments.
 void slow_log_totals::add(const reply& log) {
-  // The newest entry comes first. Its id is lower than before only if the server has restarted.
-  if (!log.parts.empty() && !log.parts[0].parts.empty() && log.parts[0].parts[0].number < last_id_)
-    last_id_ = -1;
+  // The newest entry comes first. Its id falls after a restart or a failover, and it is then
+  // unknown which entries are new.
+  if (!log.parts.empty() && !log.parts[0].parts.empty())
+    last_id_ = std::min(last_id_, log.parts[0].parts[0].number);
   const std::int64_t known_id = last_id_;
   for (const reply& entry : log.parts) {
     const std::vector<reply>& fields = entry.parts;

@@ -62,7 +62,7 @@ TEST(latency_causes, count_each_slow_call_of_another_client_once) {
 TEST(latency_causes, count_slow_calls_after_a_restart) {
   slow_log_totals totals;
   reply log;
-  for (const std::int64_t id : {70, 0}) {
+  for (const std::int64_t id : {70, 0, 1}) {
     log.parts = {slow_entry(id, "keys", "*")};
     totals.add(log);
   }
