@@ -8,6 +8,7 @@ import importlib.util
 import itertools
 import os
 import random
+import re
 import shlex
 import sys
 import tempfile
@@ -95,7 +96,8 @@ def matrix():
 
 def outcome_of(run):
     writes = run["writes"]
-    return Outcome(writes["lost_updates"] > 0, set())
+    codes = {re.search(r"error (\w+):", each["text"])[1] for each in writes["conflicts"]}
+    return Outcome(writes["lost_updates"] > 0, codes)
 
 
 class Comparison(Case):
