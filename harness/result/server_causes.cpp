@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "harness/base/durability.hpp"
 #include "harness/result/phrases.hpp"
 
 namespace lockmark::run {
@@ -215,7 +216,7 @@ std::vector<message> server_costs(const result& r) {
   const bool has_slow_calls =
       std::ranges::count(r.account.named, cause_kind::slow_acquire, &cause::kind) > 0;
   const auto syncs_each_change = [](const description::value_type& fact) {
-    return fact.first == "server.durability" && fact.second.starts_with("each change");
+    return fact.first == "server.durability" && durability::syncs_changes(fact.second);
   };
   const bool syncs_unseen =
       std::ranges::any_of(r.server_is, syncs_each_change) &&

@@ -1,6 +1,7 @@
 #include "runner/jobs/row_labels.hpp"
 
 #include "drivers/backends.hpp"
+#include "harness/base/durability.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
 #include "runner/jobs/catalogue.hpp"
@@ -10,10 +11,10 @@ namespace lockmark::cli {
 report::row with_backend_labels(report::row r) {
   const std::string_view name = backend_of(r.lock);
   // Only a built-in lock is known to write in its transactions.
-  const bool syncs_commits = r.durability.starts_with("each commit");
+  const bool syncs_commits = durability::syncs_commits(r.durability);
   const bool inserts_rows = options_text(r).find("rows=on_demand") != std::string::npos;
   if (!r.durability.empty() && (r.writes() || !syncs_commits || !r.is_external())) {
-    r.syncs_to_disk = (syncs_commits || r.durability.starts_with("each change")) &&
+    r.syncs_to_disk = (syncs_commits || durability::syncs_changes(r.durability)) &&
                       (inserts_rows || r.writes() ||
                        !matches_any(backends::of<&backend::unlogged_locks>(name), r.lock));
   }

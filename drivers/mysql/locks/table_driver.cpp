@@ -14,6 +14,7 @@
 #include "drivers/mysql/inspection/session_facts.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/stock.hpp"
+#include "harness/base/durability.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
@@ -81,15 +82,15 @@ std::string durability_of(const description& said) {
   if (flushed.empty() || logs.empty()) return "";
   if (setting(said, "server.innodb_flush_method") == "nosync") return "as the kernel writes";
   // Only MariaDB has this value, which syncs both the prepare and the commit record.
-  if (flushed == "3") return "each commit";
+  if (flushed == "3") return std::string{durability::each_commit};
   if (flushed != "1") {
     const auto every_s = whole_number(setting(said, "server.innodb_flush_log_at_timeout"));
     return fmt::format("all but {} s", std::max<std::uint64_t>(1, every_s.value_or(1)));
   }
   const bool has_log = logs == "ON" || logs == "1";
   const std::string synced = setting(said, "server.sync_binlog");
-  if (!has_log || synced == "1") return "each commit";
-  return synced.empty() ? "" : "each commit (redo log only)";
+  if (!has_log || synced == "1") return std::string{durability::each_commit};
+  return synced.empty() ? "" : std::string{durability::redo_log_only};
 }
 
 table_driver::table_driver(const driver_setup& setup, layout how, concerns about, maker make)

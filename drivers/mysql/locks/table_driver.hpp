@@ -77,8 +77,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
                                time_point deadline);
 
 // Describes in a few words when commits are synced, from the "server.NAME" settings. Empty if the
-// server did not report them. "(redo log only)" means that each commit waits for a sync, but crash
-// recovery still rolls back the transactions that are missing from the unsynced binary log.
+// server did not report them.
 std::string durability_of(const description& said);
 
 }  // namespace lockmark::mysql

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "harness/base/durability.hpp"
+
 namespace lockmark::redis {
 namespace {
 
@@ -105,10 +107,10 @@ task<description> inspector::describe(std::string_view info_text, time_point dea
   about.emplace_back("server.appendfsync", or_unknown(appendfsync));
   about.emplace_back("server.save", save.parts.empty() ? "unknown" : setting_in(save));
   about.emplace_back("server.maxmemory-policy", or_unknown(policy));
-  std::string survives{durability_of(appendonly, appendfsync)};
-  if (appendonly == "yes" && (appendfsync == "always" || appendfsync == "everysec")) {
+  std::string_view survives = durability_of(appendonly, appendfsync);
+  if (survives == durability::each_change) {
     const std::string pauses = co_await setting(info_text, "no-appendfsync-on-rewrite", deadline);
-    if (pauses == "yes") survives += " (except while saving)";
+    if (pauses == "yes") survives = durability::except_while_saving;
   }
   if (!survives.empty()) about.emplace_back("server.durability", survives);
   co_return about;

@@ -1,0 +1,23 @@
+// The values of the fact "server.durability" with which a write waits for the disk.
+#pragma once
+
+#include <string_view>
+
+namespace lockmark::durability {
+
+inline constexpr std::string_view each_commit = "each commit";
+// Crash recovery still rolls back the transactions that are missing from an unsynced binary log.
+inline constexpr std::string_view redo_log_only = "each commit (redo log only)";
+inline constexpr std::string_view each_change = "each change";
+// The server does not sync while it writes a snapshot or rewrites its log.
+inline constexpr std::string_view except_while_saving = "each change (except while saving)";
+
+inline bool syncs_commits(std::string_view value) {
+  return value == each_commit || value == redo_log_only;
+}
+
+inline bool syncs_changes(std::string_view value) {
+  return value == each_change || value == except_while_saving;
+}
+
+}  // namespace lockmark::durability
