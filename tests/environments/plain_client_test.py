@@ -102,6 +102,8 @@ def outcome_of(run):
 
 class Comparison(Case):
     def compare_all(self, cases):
+        """Returns lockmark's outcome for each case in which both sides agree."""
+        agreed = {}
         (self.path / "job.yaml").write_text(JOB)
         self.redis = self.enterContext(Servers("redis"))
         plan = defaultdict(lambda: defaultdict(list))
@@ -113,7 +115,8 @@ class Comparison(Case):
                     server.configure(configuration)
                     for strategy in chosen:
                         with self.subTest(f"{configuration}: {strategy}"):
-                            self.compare(server, strategy)
+                            agreed[configuration, strategy] = self.compare(server, strategy)
+        return agreed
 
     def compare(self, server, strategy):
         possible = plain_client.predict(server, getattr(plain_client, strategy.name),
@@ -133,13 +136,16 @@ class Comparison(Case):
             self.assertEqual(run["verdict"]["errors"]["total"], 0, report)
             self.assertTrue(possible.includes(seen), report)
             if seen.includes(required) and run["writes"]["acknowledged_updates"] > 0:
-                return
-        self.fail(report)
+                break
+        else:
+            self.fail(report)
+        return seen
 
     def run_job(self, server, strategy, duration):
         out = tempfile.mkdtemp(dir=self.path)
         process = self.start("run", "job.yaml", *strategy.arguments(server, self.redis),
                              "--set", f"stop.duration={duration}", "--quiet", "--out", out)
+        # The sleeps set the rhythm in which one node falls behind and catches up.
         while strategy.needs_lag(server) and process.poll() is None:
             with server.lagging():
                 time.sleep(0.01)
@@ -152,16 +158,24 @@ class Comparison(Case):
 
 class Quick(Comparison):
     def test_settings_that_prevent_lost_updates_and_a_sample(self):
-        cases = [
-            (Configuration("postgres", "serializable"), Strategy("early_release")),
+        galera = {"topology": "mysql-galera", "isolation": "repeatable read",
+                  "several_writers": True}
+        # These show that the settings take effect. Otherwise, both sides could agree by accident.
+        known = {
+            (Configuration("postgres", "serializable"), Strategy("early_release")):
+                Outcome(False, {"40001"}),
             (Configuration("mysql", "repeatable read", snapshot_isolation=True),
-             Strategy("early_release")),
-            *((Configuration("mysql-galera", "repeatable read", sync_wait=sync_wait,
-                             several_writers=True), Strategy("locked")) for sync_wait in (0, 1))]
+             Strategy("early_release")): Outcome(False, {"1020"}),
+            (Configuration(**galera, sync_wait=1), Strategy("locked")): Outcome(False),
+            (Configuration(**galera, sync_wait=0), Strategy("locked")): Outcome(True)}
         topologies = ("postgres", "postgres-pgbouncer", "mysql", "mysql-galera")
-        others = [case for case in matrix() if case[0].topology in topologies and case not in cases]
+        others = [case for case in matrix() if case[0].topology in topologies and case not in known]
         draw = random.Random(int(os.environ.get("PLAIN_CLIENT_SEED", "1")))
-        self.compare_all(cases + draw.sample(others, 12))
+        agreed = self.compare_all([*known, *draw.sample(others, 10)])
+        for case, outcome in known.items():
+            self.assertTrue(case in agreed, case)
+            agreed[case].errors.discard(GALERA_CONFLICT)
+            self.assertEqual(agreed[case], outcome, case)
 
 
 class Extended(Comparison):
