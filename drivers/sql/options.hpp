@@ -39,6 +39,9 @@ inline constexpr lock_option isolation_option{
       return is_one_of(v, "server read_committed repeatable_read serializable");
     }};
 
+// The recorded value of a timeout that each wait sets anew.
+inline constexpr const char* set_from_wait = "set from the job's wait";
+
 inline bool has_existing_rows(const option_values& options) {
   const auto given = options.find("rows");
   return given == options.end() || given->second == "existing";

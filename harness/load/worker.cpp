@@ -66,6 +66,11 @@ duration patience_for_reports(const worker_setup& c) {
   return c.job.longest_wait() + c.job.command_timeout + c.stuck_after;
 }
 
+// For the session that has the job's rows.
+void count_conflicts(instance& who, recorder& in) {
+  who.on_conflict = [&in](std::string_view text) { in.current().writes.conflicts.add(text); };
+}
+
 }  // namespace
 
 struct worker::client_slot {
@@ -275,11 +280,7 @@ task<void> worker::open_session(std::size_t n) {
     gauges::add(gauges_.connected, 1);
   };
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
-  if (setup_.job.writes()) {
-    who.on_conflict = [this](std::string_view text) {
-      recorder_.current().writes.conflicts.add(text);
-    };
-  }
+  if (setup_.job.writes() && setup_.resource == nullptr) count_conflicts(who, recorder_);
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);
   who.connections = setup_.job.connections;
   who.pool_allowance = stage_.pool_allowance;
@@ -309,6 +310,7 @@ task<void> worker::open_rows(std::size_t n, instance who, duration within) {
   if (!who.connections.is_pool()) who.connections = {};
   who.work = work_pool::none;
   who.on_login = nullptr;
+  count_conflicts(who, recorder_);
   who.on_error = [this](std::string_view text) {
     recorder_.driver_error(fmt::format("resource: {}", text));
   };

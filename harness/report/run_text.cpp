@@ -122,7 +122,7 @@ std::string_view counter_text(std::string_view name, const json& content) {
       {"dropped", "dropped because no client was free"},
       {"release_not_owner", "lost the lock before release"},
       {"release_doubt", "got an error or no reply on release"},
-      {"release_unavailable", "reached no server for the release"},
+      {"release_unavailable", "failed to release"},
       {"renewals_lost", "failed to renew"},
       {"renewals_late", "renewed late"},
       {"broken_promises", "refused on re-entry"},

@@ -13,6 +13,9 @@ std::vector<std::string> loss_causes(const result& r, bool has_overwritten, bool
   const bool releases_early = r.job.write == config::write_mode::early_release;
   // The clocks of several hosts may swap a grant and the commit or release next to it.
   const bool has_one_clock = r.hosts.empty();
+  const bool is_unprotected = r.rows.place == row_place::only_rows && r.promises == safety::none;
+  if (is_unprotected && r.job.clients_in_all() > 1 && !r.job.has_private_keys())
+    causes.emplace_back("no_lock");
   if (seen.ended_lease > 0) causes.emplace_back("ended_lease");
   if (seen.two_holders > 0 && (has_one_clock || r.found.certain_violations > 0))
     causes.emplace_back("two_holders");
@@ -34,7 +37,8 @@ std::optional<message> protection_of(const result& r) {
   const bool is_exposed = r.found.overwrites.exposed > 0;
   const bool has_no_lock = r.lock_has.has(feature::optimistic);
   const bool has_two_holders = r.found.certain_violations > 0;
-  if (!r.rows.is_control && !releases_early && !has_two_holders) return std::nullopt;
+  if (!r.rows.is_control && r.job.write != config::write_mode::early_release && !has_two_holders)
+    return std::nullopt;
   // Rejections that the server did not report as errors are those of the fence.
   if (r.job.write == config::write_mode::fenced && writes.conflicts.texts.empty() &&
       writes.endings[write_ending::rejected] > 0) {
@@ -44,6 +48,9 @@ std::optional<message> protection_of(const result& r) {
     const error_counts::entry& most = writes.conflicts.texts.front();
     return message{"protected_by_server", {fmt::to_string(most.count), most.text}};
   }
+  const bool has_one_connection = r.job.instances == 1 && r.job.connections.is_pool() &&
+                                  r.job.connections.connections_for(2) == 1;
+  if (has_one_connection && is_exposed) return message{"protected_by_pool", {}};
   const auto reads =
       std::ranges::find(r.rows.server, session_fact::reads, &description::value_type::first);
   if (releases_early && is_exposed && reads != r.rows.server.end() && !has_two_holders) {

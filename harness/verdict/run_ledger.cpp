@@ -306,6 +306,13 @@ class run_evidence {
                    {at("/verdict/errors/total").dump(), at("/verdict/errors/texts/0/text")}});
   }
 
+  // Before format 1.22, a run did not record what had protected its rows.
+  bool is_unexplained_early_release() const {
+    return at("/writes/mode") == "early_release" && at("/writes/lost_updates") == 0 &&
+           at("/writes/causes").is_array() && at("/writes/protection").is_null() &&
+           count("/writes/stored_updates") > 0;
+  }
+
   void read_reservations() {
     if (at("/verdict/checked/all") == false) {
       found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
@@ -326,6 +333,8 @@ class run_evidence {
       const auto& protection = at("/writes/protection");
       found_.refute(kind::advisory, protection.is_object() ? saved_message(protection)
                                                            : message{"verdict_blind_control", {}});
+    } else if (is_unexplained_early_release()) {
+      found_.refute(kind::advisory, {"verdict_blind_early_release", {}});
     }
     if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
     if (!at("/standby").is_null()) return;

@@ -62,7 +62,9 @@ void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
   for (const doctor::check_result& check : found.checks)
     r.found.checks.push_back({"resource", check.status, check.detail});
   if (!r.found.setup_error) r.found.setup_error = found.setup_error;
-  std::ranges::move(rows->permissions(), std::back_inserter(r.permissions));
+  for (std::string& grant : rows->permissions()) {
+    if (std::ranges::count(r.permissions, grant) == 0) r.permissions.push_back(std::move(grant));
+  }
 }
 
 doctor_report diagnose_target(const catalogue& known, const resolved_target& where,

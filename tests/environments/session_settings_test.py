@@ -82,13 +82,32 @@ class Quick(Settings):
         self.assertIn("error 40001", str(run["conclusion"]))
         self.assertEqual(
             {name: value for name, value in run["writes"]["server"].items() if "override" in name},
-            {"override.idle_in_transaction_session_timeout": "0 (server: 9000ms)"})
+            {"override.idle_in_transaction_session_timeout": "0 (server: 9000ms)",
+             "override.statement_timeout": "set from the job's wait (server: 0)"})
         with pgbouncer(servers.url, "127.0.0.1", servers.port, "transaction", 40) as pooled:
             for url in (servers.url, pooled):
                 run = self.guard(url, *EARLY_RELEASE, "resource.isolation=read_committed")
                 self.assert_lost(run, "early_release", "released before the commit")
                 self.assertEqual(run["writes"]["server"]["override.default_transaction_isolation"],
                                  "read committed (server: serializable)")
+
+    def test_overrides_are_compared_with_what_a_poolers_other_clients_get(self):
+        servers = self.enterContext(Servers("postgres"))
+        hosts = "127.0.0.1 connect_query='SET synchronous_commit = off'"
+        with pgbouncer(servers.url, hosts, servers.port, "transaction", 40) as url:
+            for chosen, recorded in (("server", None), ("on", "on (server: off)")):
+                run = self.stock(url, "postgres/atomic_update",
+                                 f"options.synchronous_commit={chosen}")
+                self.assertEqual(run["writes"]["server"].get("override.synchronous_commit"),
+                                 recorded)
+
+    def test_an_early_release_or_a_control_always_says_why_it_lost_updates_or_not(self):
+        url = self.enterContext(Servers("postgres")).url
+        run = self.guard(url, *EARLY_RELEASE, "load.instances=1", "connections=pool(1)")
+        self.assert_protected(run, "protected_by_pool", "one pooled connection")
+        run = self.guard(url, *EARLY_RELEASE, "keys=own")
+        self.assertIn("may not reveal a loss", str(run["conclusion"]))
+        self.assertEqual(self.stock(url, "postgres/no_lock")["writes"]["causes"], ["no_lock"])
 
     def test_mariadb_protects_an_early_release_as_configured(self):
         servers = self.enterContext(Servers("mysql?innodb_snapshot_isolation=ON"))
@@ -154,7 +173,7 @@ class Quick(Settings):
     def test_a_holder_that_outlives_its_lease_is_named(self):
         run = self.stock("local:redis", "redis/lua", "resource.target=local:postgres",
                          "resource.write=locked", "lease=20ms", "hold=50ms")
-        self.assert_lost(run, "ended_lease", "lease or session ended")
+        self.assert_lost(run, "ended_lease", "lease, session or time limit ended")
 
     def test_a_failover_that_loses_commits_is_named(self):
         with Servers("mysql-replicated?rpl_semi_sync_master_enabled=0") as servers:

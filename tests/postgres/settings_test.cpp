@@ -10,7 +10,7 @@ TEST_F(postgres_environment, stricter_isolation_defaults_strand_no_lock) {
   set_default("default_transaction_isolation", "serializable");
   const ended result = run_lock(url(), "unique_key", hotspot);
   expect_success(result);
-  EXPECT_THAT(result.out, HasSubstr(R"("server.default_transaction_isolation": "read committed")"));
+  EXPECT_THAT(result.out, HasSubstr(R"("server.default_transaction_isolation": "serializable")"));
   set_default("default_transaction_isolation", "repeatable read");
   expect_success(run_lock(url(), "lease_row", hotspot));
 }

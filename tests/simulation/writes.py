@@ -116,6 +116,9 @@ def check_causes(case, run, commits):
         yield "protection: the database rejected nothing"
     if was_protected and mode == "early_release" and writes["stored_updates"] and not protection:
         yield "protection: the database's rejections are not named"
+    is_blind = mode == "early_release" and not (protection or writes["lost_updates"])
+    if is_blind and writes["stored_updates"] and run["conclusion"]["grade"] == "pass":
+        yield "protection: an early release passes without a reason"
     if protection == "protected_by_lock" and (has_overlap or mode == "early_release"):
         yield "protection: the lock did not cover the commits"
 

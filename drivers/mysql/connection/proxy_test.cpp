@@ -4,6 +4,7 @@
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/base/session_override.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -32,7 +33,7 @@ fake::script firewall(const fake::reply& rejection) {
 
 task<void> run_without_introspection(loop& l, driver& d) {
   const description facts = co_await d.prepare(l, l.now() + 20s);
-  EXPECT_TRUE(facts.empty());
+  EXPECT_EQ(facts, description{session_fact::unknown_overrides()});
   const std::vector<finding> findings = co_await d.preflight(l, {}, l.now() + 20s);
   EXPECT_THAT(findings, AllOf(testing::SizeIs(4), Each(testing::Field(&finding::unchecked, true))));
   const server_counters counters = co_await d.counters(l, l.now() + 20s);

@@ -12,7 +12,6 @@ namespace lockmark::mysql {
 namespace {
 
 constexpr std::string_view isolation = "transaction_isolation";
-constexpr std::string_view row_wait = "innodb_lock_wait_timeout";
 
 // Selects pairs of a name and a value. Unlike SHOW, this works with any character_set_results and
 // sql_select_limit. FOR UPDATE makes a proxy send it to the server that gets the writes.
@@ -47,7 +46,7 @@ task<variables> read_session(connection& c, time_point deadline) {
 }  // namespace
 
 task<session_report> inspect_session(loop& l, const endpoint& where, session_settings wanted,
-                                     bool limits_row_waits, time_point deadline) {
+                                     std::string wait_timeouts, time_point deadline) {
   traffic unused;
   connection c{l, unused};
   variables before;
@@ -64,8 +63,8 @@ task<session_report> inspect_session(loop& l, const endpoint& where, session_set
     report.facts.push_back(session_fact::unknown_overrides());
     co_return report;
   }
-  if (limits_row_waits) after[std::string(row_wait)] = "set from the job's wait";
-  for (const auto& [name, value] : after) {
+  for (auto& [name, value] : after) {
+    if (is_one_of(name, wait_timeouts)) value = sql::set_from_wait;
     const std::string of_server = value_of(before, name);
     if (value != of_server && name != "server_id")
       report.facts.push_back(session_fact::overridden(name, value, of_server));

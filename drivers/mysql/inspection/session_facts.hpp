@@ -11,8 +11,8 @@ struct session_report {
   std::string server_id;  // empty if unknown
 };
 
-// `limits_row_waits`: the sessions later set innodb_lock_wait_timeout from the job's wait.
+// `wait_timeouts`: the variables that are later set from the job's wait, separated by blanks.
 task<session_report> inspect_session(loop& l, const endpoint& where, session_settings wanted,
-                                     bool limits_row_waits, time_point deadline);
+                                     std::string wait_timeouts, time_point deadline);
 
 }  // namespace lockmark::mysql

@@ -227,7 +227,8 @@ lock_kind for_update() {
             concerns{.row_locks = true,
                      .one_server = true,
                      .control_connections = true,
-                     .limits_row_waits = !sql::has_existing_rows(setup.options)},
+                     .limits_row_waits = !sql::has_existing_rows(setup.options),
+                     .limits_selects = setup.options.at("wait") == "yes"},
             [how = read_variant(setup)](const opening& o) {
               return std::make_unique<for_update_session>(o, how);
             });

@@ -231,10 +231,10 @@ void run_check::look_at_other_servers() {
     const auto on = said.find(name);
     if (on != said.end() && on->second == "ON") return;
   }
-  remark(
-      fmt::format("{}: replication is asynchronous, so a failover can lose locks that have not "
-                  "reached a replica",
-                  at.shown()));
+  remark(fmt::format(
+      "{}: replication is asynchronous, so a failover can lose locks and writes that have not "
+      "reached a replica",
+      at.shown()));
 }
 
 // Reads the server's settings and limits. True if the account has an hourly quota.

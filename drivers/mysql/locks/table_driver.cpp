@@ -110,8 +110,10 @@ task<description> table_driver::prepare(loop& l, time_point deadline) {
   if (table_.exists()) co_await wait_for_table_in_group(l, *way_, table_, created_by);
   description facts = co_await describe(l, optional_deadline(l, created_by));
   const session_settings of_load = settings_for(table_);
-  const session_report session = co_await inspect_session(
-      l, way_->at(0), of_load, concerns_.limits_row_waits, optional_deadline(l, created_by));
+  std::string wait_timeouts = concerns_.limits_row_waits ? "innodb_lock_wait_timeout " : "";
+  if (concerns_.limits_selects) wait_timeouts += "max_statement_time max_execution_time";
+  const session_report session = co_await inspect_session(l, way_->at(0), of_load, wait_timeouts,
+                                                          optional_deadline(l, created_by));
   facts.insert(facts.end(), session.facts.begin(), session.facts.end());
   first_server_id_ = session.server_id;
   co_return facts;

@@ -24,6 +24,7 @@ struct concerns {
   bool control_connections = false;  // one more per instance, which ends waits
   bool waits_in_write = false;       // its acquire commits, so its wait counts whole seconds
   bool limits_row_waits = false;     // it sets innodb_lock_wait_timeout for each wait
+  bool limits_selects = false;       // each waiting SELECT has a time limit
 };
 
 class table_driver : public driver {

@@ -85,7 +85,7 @@ void check_timeout(run_check& check, std::string_view name, std::string_view pha
       "{} is {} ms, but this job's {} time can reach {} ms. {}", name, limit->count(), phase,
       needed / std::chrono::milliseconds{1},
       disables_timeout(check.control.link(), name)
-          ? "lockmark disables the timeout for its own sessions, and your application must too"
+          ? "lockmark overrides the timeout for its own sessions, and your application must too"
           : "The server will end sessions that hold locks, so raise the timeout or shorten the "
             "hold time"));
 }
@@ -121,7 +121,8 @@ void check_standbys(run_check& check) {
   const bool waits = commit != "off" && commit != "local";
   if (waits && !check.text("synchronous_standby_names").empty()) return;
   check.warn(
-      "replication is asynchronous, so a failover can lose locks that have not reached a standby");
+      "replication is asynchronous, so a failover can lose locks and writes that have not "
+      "reached a standby");
 }
 
 task<bool> read_values(run_check& check, std::string sql, time_point deadline) {

@@ -19,6 +19,7 @@ struct concerns {
   bool sweeps = false;                      // a sweeper needs another connection
   std::uint64_t keys = 0;                   // the number of its advisory locks
   std::vector<std::string> functions = {};  // signatures of the advisory lock functions it calls
+  std::string_view wait_timeout{};  // the setting that ends its waits, if it waits on the server
   bool sets_isolation = false;
 };
 

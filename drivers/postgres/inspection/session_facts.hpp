@@ -6,6 +6,8 @@
 namespace lockmark::postgres {
 
 // See session_fact. REQUIRES: the connection has the settings of the load's sessions.
-task<description> describe_session(control_connection& c, time_point deadline);
+// `wait_timeout`: as in concerns.
+task<description> describe_session(control_connection& c, std::string_view wait_timeout,
+                                   time_point deadline);
 
 }  // namespace lockmark::postgres

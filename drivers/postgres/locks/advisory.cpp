@@ -58,7 +58,8 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
       concerns{.session_locks = !in_transaction,
                .transactions = in_transaction,
                .keys = setup.run_names.keys.size(),
-               .functions = std::move(functions)},
+               .functions = std::move(functions),
+               .wait_timeout = how->waits ? "lock_timeout" : ""},
       greeting{.prepared = how->prepared()},
       [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });
 }

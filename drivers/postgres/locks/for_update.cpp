@@ -94,7 +94,10 @@ lock_kind for_update() {
                          .rows_first = sql::has_existing_rows(setup.options)};
         const auto locks = row_lock(setup, table{setup.run_names, how});
         return std::make_unique<lock_driver>(
-            setup, how, concerns{.transactions = true, .writes = true},
+            setup, how,
+            concerns{.transactions = true,
+                     .writes = true,
+                     .wait_timeout = locks->waits ? "statement_timeout" : ""},
             greeting{.settings = writing_settings(setup.options), .prepared = locks->prepared()},
             [locks](const opening& o) { return std::make_unique<bound_session>(o, *locks); });
       },

@@ -61,7 +61,7 @@ task<description> lock_driver::prepare(loop& l, time_point deadline) {
   co_await c.connect(deadline);
   const time_point checked_by = deadline + creating_within / 4;
   description facts = co_await describe_server(c, checked_by);
-  const description session = co_await describe_session(c, checked_by);
+  const description session = co_await describe_session(c, concerns_.wait_timeout, checked_by);
   facts.insert(facts.end(), session.begin(), session.end());
   if (table_.exists()) {
     first_timeline_ = co_await c.try_value(timeline_query, checked_by);

@@ -61,6 +61,7 @@ std::unique_ptr<driver> stock_driver(const driver_setup& setup, concerns about, 
          sql::text_of(static_cast<sql::stock_statement>(n), rows.name(), "$1", "$2", "$3")});
   }
   stock->statements.push_back({"begin", "BEGIN"});
+  about.wait_timeout = "statement_timeout";
   greeting hello{.settings = writing_settings(setup.options)};
   for (const statement& each : stock->statements) hello.prepared.push_back(&each);
   return std::make_unique<lock_driver>(

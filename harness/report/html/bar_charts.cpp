@@ -28,7 +28,7 @@ constexpr std::array<ending, 9> besides{
     ending{"dropped", "dropped: not started because the backlog was full"},
     ending{"release_not_owner", "releases that found the lock already lost"},
     ending{"release_doubt", "releases that failed with an error or got no reply"},
-    ending{"release_unavailable", "releases that reached no server"},
+    ending{"release_unavailable", "releases that failed"},
     ending{"renewals", "lease renewals"},
     ending{"renewals_lost", "failed renewals (the client kept working without the lock)"},
     ending{"renewals_late", "late renewals (the lease may already have expired)"},
