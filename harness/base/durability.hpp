@@ -8,16 +8,20 @@ namespace lockmark::durability {
 inline constexpr std::string_view each_commit = "each commit";
 // Crash recovery still rolls back the transactions that are missing from an unsynced binary log.
 inline constexpr std::string_view redo_log_only = "each commit (redo log only)";
+// Follows "all but N s": a commit waits for the binary log, but recovery does not replay that log.
+inline constexpr std::string_view binary_log_synced = " (binary log synced)";
 inline constexpr std::string_view each_change = "each change";
+// The server's default, if lockmark could not observe a sync.
+inline constexpr std::string_view each_change_assumed = "each change (assumed)";
 // The server does not sync while it writes a snapshot or rewrites its log.
 inline constexpr std::string_view except_while_saving = "each change (except while saving)";
 
 inline bool syncs_commits(std::string_view value) {
-  return value == each_commit || value == redo_log_only;
+  return value == each_commit || value == redo_log_only || value.ends_with(binary_log_synced);
 }
 
 inline bool syncs_changes(std::string_view value) {
-  return value == each_change || value == except_while_saving;
+  return value == each_change || value == each_change_assumed || value == except_while_saving;
 }
 
 }  // namespace lockmark::durability

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/base/durability.hpp"
 #include "harness/base/whole_number.hpp"
 #include "harness/server_work.hpp"
 
@@ -114,6 +115,23 @@ void report_member(std::string_view page, const std::string& member, server_coun
     report_storage(to, whole_gauge(page, "etcd_mvcc_db_total_size_in_use_in_bytes"), quota,
                    whole_gauge(page, "etcd_debugging_mvcc_compact_revision") > 0);
   }
+}
+
+std::string_view durability_between(std::string_view before, std::string_view after) {
+  const auto growth = [&](std::string_view name) {
+    const auto from = gauge_in(before, name), to = gauge_in(after, name);
+    return from && to ? *to - *from : -1;
+  };
+  // A load balancer may have chosen another member.
+  const auto id = [](std::string_view page) {
+    return labelled_in(page, "etcd_server_id", "server_id");
+  };
+  const double syncs = growth("etcd_disk_wal_fsync_duration_seconds_count");
+  if (id(before) != id(after) || syncs < 0) return durability::each_change_assumed;
+  if (syncs > 0) return durability::each_change;
+  // A member can apply a write while it is still syncing that one.
+  const bool has_written = growth("etcd_server_proposals_applied_total") >= 2;
+  return has_written ? "as the kernel writes" : durability::each_change_assumed;
 }
 
 metrics_page read_page(std::string_view answer) {

@@ -36,6 +36,10 @@ server_counters counters_in(std::string_view page);
 // The causes of latency on a member's page; see harness/server_work.hpp.
 void report_member(std::string_view page, const std::string& member, server_counters& to);
 
+// The fact "server.durability", from a member's pages before and after two consecutive writes.
+// etcd does not report --unsafe-no-fsync, but it counts no log syncs with that flag.
+std::string_view durability_between(std::string_view before, std::string_view after);
+
 // The value of a metric without labels.
 std::optional<double> gauge_in(std::string_view page, std::string_view name);
 

@@ -20,6 +20,20 @@ constexpr std::string_view page =
     "grpc_type=\"server_stream\"} 7\n"
     "grpc_server_msg_received_total{grpc_method=\"Lock\",grpc_service=\"v3lockpb.Lock\"} NaN\n";
 
+TEST(metrics_page, shows_whether_writes_were_synced) {
+  const auto with = [](int id, int syncs, int applied) {
+    return "etcd_server_id{server_id=\"" + std::to_string(id) +
+           "\"} 1\netcd_disk_wal_fsync_duration_seconds_count " + std::to_string(syncs) +
+           "\netcd_server_proposals_applied_total " + std::to_string(applied) + "\n";
+  };
+  const std::string before = with(1, 2, 4);
+  EXPECT_EQ(durability_between(before, with(1, 4, 6)), "each change");
+  EXPECT_EQ(durability_between(before, with(1, 2, 6)), "as the kernel writes");
+  EXPECT_EQ(durability_between(before, before), "each change (assumed)");
+  EXPECT_EQ(durability_between(before, with(2, 4, 6)), "each change (assumed)");
+  EXPECT_EQ(durability_between(before, ""), "each change (assumed)");
+}
+
 // Messages of etcd's services, and of no others; large counts come with an exponent.
 TEST(metrics_page, counts_messages) {
   const server_counters all = counters_in(page);

@@ -65,7 +65,14 @@ class etcd_driver final : public driver {
     description about = describe(members);
     const bool has_room = !quota_of(members, bytes_per_grant(run_)).stop_reason;
     const work look = [&](channel& to) { return check_access(l, to, has_room, deadline, &about); };
+    // The access check grants and revokes a lease, which every member writes to its log.
+    const config::host_port member = where_->hosts.at(
+        static_cast<std::size_t>(std::ranges::find_if(members, answers) - members.begin()));
+    const metrics_page before = co_await metrics_of(l, member, deadline);
     co_await in_own_channel(l, *where_, look, deadline);
+    metrics_page after;
+    if (!before.text.empty()) after = co_await metrics_of(l, member, deadline);
+    about.emplace_back("server.durability", durability_between(before.text, after.text));
     prepared_ = true;
     co_return about;
   }
@@ -130,9 +137,7 @@ class etcd_driver final : public driver {
   task<server_counters> counters(loop& l, time_point deadline) override {
     server_counters sum;
     for (const config::host_port& member : where_->hosts) {
-      transport wire{l, where_->secure_http1};
-      const metrics_page page =
-          co_await fetch_metrics(l, wire, member, optional_deadline(l.now(), deadline));
+      const metrics_page page = co_await metrics_of(l, member, deadline);
       for (const auto& [name, value] : counters_in(page.text)) sum[name] += value;
       report_member(page.text, to_string(member), sum);
       const auto watches = gauge_in(page.text, "etcd_debugging_mvcc_watcher_total");
@@ -150,6 +155,12 @@ class etcd_driver final : public driver {
 
   static void note(std::vector<finding>* all, std::optional<finding> f) {
     if (f) all->push_back(std::move(*f));
+  }
+
+  task<metrics_page> metrics_of(loop& l, config::host_port member, time_point deadline) const {
+    transport wire{l, where_->secure_http1};
+    co_return co_await fetch_metrics(l, wire, std::move(member),
+                                     optional_deadline(l.now(), deadline));
   }
 
   // Runs `what` over a connection of its own, and always ends that one. Throws no_server.
@@ -217,8 +228,6 @@ class etcd_driver final : public driver {
         {"server.name", "etcd"},
         {"server.version", status.version},
         {"server.mode", joined(members, role)},
-        // What etcd does unless it was started with --unsafe-no-fsync, which it does not tell.
-        {"server.durability", "each change"},
         {"etcd.quota_bytes", bytes(status.quota)},
         {"etcd.database_bytes", bytes(status.size)},
         {"etcd.database_bytes_in_use", bytes(status.in_use)},

@@ -86,8 +86,22 @@ TEST(durability, is_as_both_logs_are_synced) {
   EXPECT_EQ(with("1", "ON", "100"), "each commit (redo log only)");
   EXPECT_EQ(with("3", "OFF", "0"), "each commit");
   EXPECT_EQ(with("3", "ON", "0"), "each commit");
-  EXPECT_EQ(with("2", "ON", "1"), "all but 1 s");
+  EXPECT_EQ(with("2", "ON", "1"), "all but 1 s (binary log synced)");
+  EXPECT_EQ(with("2", "ON", "100"), "all but 1 s");
+  EXPECT_EQ(with("2", "OFF", "1"), "all but 1 s");
   EXPECT_EQ(with("0", "OFF", "0"), "all but 1 s");
+}
+
+TEST(durability, leaves_out_settings_that_newer_mariadb_ignores) {
+  description said{{"server.innodb_flush_log_at_trx_commit", "1"},
+                   {"server.log_bin", "ON"},
+                   {"server.sync_binlog", "0"},
+                   {"server.innodb_flush_method", "nosync"}};
+  EXPECT_EQ(durability_of(said), "as the kernel writes");
+  said.emplace_back("server.innodb_log_file_write_through", "OFF");
+  EXPECT_EQ(durability_of(said), "each commit (redo log only)");
+  said.emplace_back("server.binlog_storage_engine", "InnoDB");
+  EXPECT_EQ(durability_of(said), "each commit");
 }
 
 // Servers that speak the protocol and have other settings.

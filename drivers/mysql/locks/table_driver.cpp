@@ -24,7 +24,8 @@ namespace {
 constexpr std::string_view settings_query =
     "SHOW VARIABLES WHERE Variable_name IN ('version','version_comment','tx_isolation',"
     "'transaction_isolation','innodb_flush_log_at_trx_commit','sync_binlog','log_bin',"
-    "'innodb_flush_log_at_timeout','innodb_flush_method',"
+    "'innodb_flush_log_at_timeout','innodb_flush_method','innodb_log_file_write_through',"
+    "'binlog_storage_engine',"
     "'innodb_rollback_on_timeout','innodb_deadlock_detect','innodb_buffer_pool_size',"
     "'innodb_snapshot_isolation','wsrep_sync_wait','group_replication_consistency',"
     "'max_connections','thread_handling','wait_timeout','wsrep_on','wsrep_provider_version',"
@@ -80,15 +81,22 @@ std::string durability_of(const description& said) {
   const std::string flushed = setting(said, "server.innodb_flush_log_at_trx_commit");
   const std::string logs = setting(said, "server.log_bin");
   if (flushed.empty() || logs.empty()) return "";
-  if (setting(said, "server.innodb_flush_method") == "nosync") return "as the kernel writes";
+  // MariaDB 11.0 replaced innodb_flush_method. It still accepts nosync, but syncs the log anyway.
+  const bool has_flush_method = setting(said, "server.innodb_log_file_write_through").empty();
+  if (has_flush_method && setting(said, "server.innodb_flush_method") == "nosync") {
+    return "as the kernel writes";
+  }
   // Only MariaDB has this value, which syncs both the prepare and the commit record.
   if (flushed == "3") return std::string{durability::each_commit};
+  // MariaDB 12.3 can keep the binary log in InnoDB, and then ignores sync_binlog.
+  const bool has_log = (logs == "ON" || logs == "1") &&
+                       lower_case(setting(said, "server.binlog_storage_engine")) != "innodb";
+  const std::string synced = setting(said, "server.sync_binlog");
   if (flushed != "1") {
     const auto every_s = whole_number(setting(said, "server.innodb_flush_log_at_timeout"));
-    return fmt::format("all but {} s", std::max<std::uint64_t>(1, every_s.value_or(1)));
+    return fmt::format("all but {} s{}", std::max<std::uint64_t>(1, every_s.value_or(1)),
+                       has_log && synced == "1" ? durability::binary_log_synced : "");
   }
-  const bool has_log = logs == "ON" || logs == "1";
-  const std::string synced = setting(said, "server.sync_binlog");
   if (!has_log || synced == "1") return std::string{durability::each_commit};
   return synced.empty() ? "" : std::string{durability::redo_log_only};
 }

@@ -59,8 +59,9 @@ task<description> describe_servers(loop& l, servers where, duration session_time
   const auto srvr = co_await ask_all(l, where.hosts, "srvr", l.now() + share);
   const auto conf = co_await ask_all(l, where.hosts, "conf", l.now() + share);
   const auto mntr = co_await ask_all(l, where.hosts, "mntr", l.now() + share);
-  const bool skips_sync = std::ranges::any_of(
-      mntr, [](const word_answer& a) { return writes_without_sync(read_statistics(a.text)); });
+  std::vector<statistics> of_each;
+  of_each.reserve(mntr.size());
+  for (const word_answer& each : mntr) of_each.push_back(read_statistics(each.text));
   // The first server that has the field decides.
   const auto known = [](const std::vector<word_answer>& answers, std::string_view separator,
                         std::string_view name) {
@@ -79,8 +80,7 @@ task<description> describe_servers(loop& l, servers where, duration session_time
       {"server.name", "ZooKeeper"},
       {"server.version", version.substr(0, version.find('-'))},
       {"server.mode", fmt::format("{}", fmt::join(modes, ", "))},
-      // Without `mntr`, this assumes the default of forceSync.
-      {"server.durability", skips_sync ? "as the kernel writes" : "each change"},
+      {"server.durability", std::string{durability_of(of_each)}},
       {"zookeeper.tickTime", known(conf, "=", "tickTime")},
       {"zookeeper.minSessionTimeout", known(conf, "=", "minSessionTimeout")},
       {"zookeeper.maxSessionTimeout", known(conf, "=", "maxSessionTimeout")},

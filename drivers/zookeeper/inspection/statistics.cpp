@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "harness/base/durability.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
 
@@ -74,9 +75,17 @@ void report_statistics(const statistics& mntr, const std::string& server, server
   }
 }
 
-bool writes_without_sync(const statistics& mntr) {
-  return statistic_of(mntr, "cnt_sync_processor_queue_flush_time_ms") > 0 &&
-         mntr.contains("cnt_fsynctime") && mntr.at("cnt_fsynctime") == 0;
+std::string_view durability_of(std::span<const statistics> servers) {
+  std::string_view found = durability::each_change_assumed;
+  for (const statistics& mntr : servers) {
+    if (!mntr.contains("cnt_fsynctime")) continue;
+    if (mntr.at("cnt_fsynctime") > 0) {
+      found = durability::each_change;
+    } else if (statistic_of(mntr, "cnt_sync_processor_queue_flush_time_ms") > 0) {
+      return "as the kernel writes";
+    }
+  }
+  return found;
 }
 
 void pause_totals::add(const statistics& mntr) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,8 +21,9 @@ statistics read_statistics(std::string_view mntr);
 // Adds one server's counters and causes of latency, apart from its pauses.
 void report_statistics(const statistics& mntr, const std::string& server, server_counters& to);
 
-// True if the server has written its log without ever syncing it, as with forceSync=no.
-bool writes_without_sync(const statistics& mntr);
+// The fact "server.durability", from the log syncs that the servers have counted. No four-letter
+// word reports forceSync itself.
+std::string_view durability_of(std::span<const statistics> servers);
 
 // Adds up the pauses of one server's JVM between readings.
 //

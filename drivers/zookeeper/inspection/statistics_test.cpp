@@ -32,10 +32,14 @@ TEST(statistics, are_the_same_with_either_metrics_provider) {
 
 TEST(statistics, show_a_missing_sync_only_after_a_write) {
   const std::string flushes = "cnt_sync_processor_queue_flush_time_ms";
-  EXPECT_TRUE(writes_without_sync({{flushes, 3}, {"cnt_fsynctime", 0}}));
-  EXPECT_FALSE(writes_without_sync({{flushes, 3}, {"cnt_fsynctime", 3}}));
-  EXPECT_FALSE(writes_without_sync({{flushes, 0}, {"cnt_fsynctime", 0}}));
-  EXPECT_FALSE(writes_without_sync({}));
+  const auto of = [](const std::vector<statistics>& servers) { return durability_of(servers); };
+  const statistics syncing{{flushes, 3}, {"cnt_fsynctime", 3}};
+  const statistics not_syncing{{flushes, 3}, {"cnt_fsynctime", 0}};
+  const statistics idle{{flushes, 0}, {"cnt_fsynctime", 0}};
+  EXPECT_EQ(of({syncing, not_syncing}), "as the kernel writes");
+  EXPECT_EQ(of({syncing, idle}), "each change");
+  EXPECT_EQ(of({idle}), "each change (assumed)");
+  EXPECT_EQ(of({statistics{}}), "each change (assumed)");
 }
 
 // Each reading has the monitor's count, sum and maximum. Returns the pauses and their milliseconds.
