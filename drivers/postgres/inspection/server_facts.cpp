@@ -18,7 +18,8 @@ constexpr const char* settings_query =
     "'default_transaction_isolation', 'idle_in_transaction_session_timeout',"
     "'client_connection_check_interval', 'transaction_isolation')";
 
-// Statements are not counted by the server. Its processes report once a second.
+// The server does not count statements. A session publishes its counts at most once a second (twice
+// before version 15), so a reading lacks the latest activity of the sessions that are still open.
 constexpr const char* counters_query =
     "SELECT xact_commit, xact_rollback, tup_inserted, tup_updated, tup_deleted, deadlocks,"
     " numbackends FROM pg_stat_database WHERE datname = current_database()";
