@@ -1,4 +1,5 @@
 """lockmark interprets the settings and statistics of real servers as the servers mean them."""
+import json
 import signal
 import socket
 import subprocess
@@ -47,9 +48,28 @@ class Quick(Case):
                     ("sync_binlog=0", "each commit (redo log only)"),
                     ("innodb_flush_log_at_trx_commit=3", "each commit"),
                     ("innodb_flush_log_at_trx_commit=2, GLOBAL innodb_flush_log_at_timeout=30",
-                     "all but 30 s")):
+                     "all but 30 s"),
+                    ("sync_binlog=1", "all but 30 s (binary log synced)")):
                 sql(servers, name, "SET GLOBAL " + settings)
                 self.assertEqual(self.durability(servers, "--lock", "mysql/for_update"), expected)
+
+    def test_a_commit_that_syncs_only_the_binary_log_is_marked(self):
+        done = self.call("table", "--on", "local:mysql?log_bin=bin&sync_binlog=1"
+                         "&innodb_flush_log_at_trx_commit=2", "--locks", "mysql/unique_key",
+                         "--scenarios", "one_client", "--repeat", "1", "--out", "out")
+        [row] = json.loads((self.path / "out/table.json").read_text())
+        self.assertIs(row["syncs_to_disk"], True, done.text)
+
+    def test_galera_commits_are_sampled(self):
+        with Servers("mysql-galera") as servers:
+            run = self.measure(servers, "--lock", "mysql/unique_key", "--set", "stop.duration=3s",
+                               "--set", "load.clients=32", "--set", "load.think=0s",
+                               "--set", "keys=uniform(1000)", "--set", "hold=0s")
+            self.assertIn("the commit (its log sync and any replication)", work_of(run))
+
+    def test_etcd_durability_without_a_sync(self):
+        with Servers("etcd?unsafe-no-fsync=true") as servers:
+            self.assertEqual(self.durability(servers), "as the kernel writes")
 
     def test_postgres_durability_follows_the_wal_writer(self):
         with Servers("postgres?synchronous_commit=off&wal_writer_delay=2s") as servers:

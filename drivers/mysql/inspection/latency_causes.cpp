@@ -22,6 +22,9 @@ constexpr auto thread_states = std::to_array<sql::wait_state>({
     {"commit", work_kind::log_sync, commit_wait},
     {"query end", work_kind::log_sync, commit_wait},
     {"waiting for handler commit", work_kind::log_sync, commit_wait},
+    // With Galera, MariaDB shows these two instead of "commit", also during the log sync.
+    {"waiting for certification", work_kind::log_sync, commit_wait},
+    {"innobase_commit_low", work_kind::log_sync, commit_wait},
     {"waiting for semi-sync ack", work_kind::replication, replica_wait},
     {"waiting for backup lock", work_kind::other_clients, backup_wait},
     {"waiting for global read lock", work_kind::other_clients, backup_wait},
