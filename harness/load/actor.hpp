@@ -168,6 +168,7 @@ class actor final : public client {
   task<bool> write_rows();
   task<void> commit_rows();
   void note_commit();
+  void withdraw_promises();
   bool has_lost_lock(time_point now) const { return now >= first_lease_end() || !lock_.alive(); }
   request row_request();
   std::uint64_t fencing_token(std::size_t n) const;
@@ -222,6 +223,7 @@ class actor final : public client {
   attempt_log::client logged_;
   row_session* rows_ = nullptr;
   std::vector<read_row> sold_;
+  bool is_writing_ = false;
   bool outlived_lock_ = false;         // the lease or the session ended before the hold did
   std::optional<write_ending> write_;  // unset while the transaction is open
   time_point row_call_sent_;

@@ -87,7 +87,7 @@ task<void> actor::renew(held_key& of, time_point due) {
   if (now > of.lease_ends) count(counter::renewals_late);
   if (answer.done()) {
     of.lease_ends = answer.value().valid_until;
-    promise(of, now);
+    if (!is_writing_) promise(of, now);
   } else if (count_error("renewal", answer.without_value<nothing>()) && counted_) {
     ++stage_.recorder.errors().failed_renewals;
   }

@@ -85,6 +85,7 @@ task<void> actor::renew_until(signal& done) {
 
 task<bool> actor::sell() {
   write_.reset();
+  is_writing_ = false;
   in_row_calls_ = {};
   const bool has_read = co_await read_rows();
   if (!has_read) co_return false;
@@ -97,6 +98,7 @@ task<bool> actor::sell() {
   }
   const bool writes = !write_;
   if (writes) {
+    withdraw_promises();
     const bool has_written = co_await write_rows();
     if (!has_written) co_return false;
   }
@@ -104,6 +106,19 @@ task<bool> actor::sell() {
   if (commits_later) outlived_lock_ = has_lost_lock(current_time());
   if (!stage_.has_own_rows && !commits_later) co_await commit_rows();
   co_return writes;
+}
+
+// A careful holder cannot take back a write that it has sent, so its hold no longer ends with its
+// lease.
+void actor::withdraw_promises() {
+  is_writing_ = true;
+  if (stage_.job.holder == config::holder_kind::careless) return;
+  const time_point now = current_time();
+  for (const held_key& each : held_) {
+    check::event e = event_of(check::event_kind::promised, now, each);
+    e.token = INT64_MAX;
+    stage_.log.note(logged_, e);
+  }
 }
 
 // The claims have their own transaction. Otherwise they would lock the rows during the hold.

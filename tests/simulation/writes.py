@@ -38,6 +38,11 @@ def draw_case(draw, seed):
         job = {"load": {"loop": "open", "rate": f"{draw.choice([20, 50])}/s", "clients": 500}, "keys": "uniform(50000)",
                "wait": "30s", "stop": {"duration": "10s"}, "resource": {**job["resource"], "write": "locked", "stock": 0}}
         database.update(commit=0.03, serial=True)
+    elif seed % 32 == 12:  # the write outlasts a lease that is not renewed
+        job.update(lease="100ms", renew=False, hold="2ms", holder="careful", keys="one")
+        job.pop("operations", None)
+        job.pop("keys_per_attempt", None)
+        database["commit"] = 0.2
     elif seed % 16 == 8:
         database["stale_reads"] = draw.choice([0.05, 0.5])
     if "forgets" in database:
@@ -45,6 +50,10 @@ def draw_case(draw, seed):
     if seed % 5 == 0 and "serial" not in database:
         database["snapshots"] = True
     return Case("run", seed, ["run", "job.yaml", *TARGET, "--lock", LOCK], job, {LOCK: lock}, database=database)
+
+
+def outlasts_lease(case):
+    return case.job.get("lease") == "100ms" and case.database["commit"] == 0.2
 
 
 def true_losses(commits):
@@ -76,7 +85,9 @@ def check_losses(case, run, commits):
     if resource["stock"] and not oversold - excused <= writes["oversold"] <= oversold + forgotten:
         yield f"oversold: {writes['oversold']} instead of {oversold}"
     has_overlap = run["safety"]["certain_violations"] + run["safety"]["stale_tokens"] > 0
-    is_healthy = not case.locks[LOCK]["defect"] and "faults" not in case.job
+    is_healthy = not case.locks[LOCK]["defect"] and "faults" not in case.job and not outlasts_lease(case)
+    if "ended_lease" in writes["causes"] and not has_overlap:
+        yield "overlap: a lease ended during a write, but no violation is reported"
     if is_healthy and has_overlap and "operations" not in case.job:
         yield "overlap: a healthy lock was lost during a write"
     is_safe = resource["write"] == "fenced" or (resource["write"] == "locked" and is_healthy and not has_overlap)
@@ -127,7 +138,7 @@ def check_numbers(case, run, record):
     writes, counts = run["writes"], run["writes"]["counts"]
     if sum(counts.values()) != run["counts"]["granted"]:
         yield f"counts: {counts} of {run['counts']['granted']} grants"
-    is_healthy = len(case.database) == 2 and not case.locks[LOCK]["defect"]
+    is_healthy = len(case.database) == 2 and not case.locks[LOCK]["defect"] and not outlasts_lease(case)
     if is_healthy and counts["failed"] + counts["in_doubt"] + counts["rejected"] and not run["verdict"]["violations"]:
         yield f"failures: {counts} on a healthy system"
     if counts["failed"] + counts["in_doubt"] and run["conclusion"]["grade"] == "pass":
