@@ -13,6 +13,9 @@
 
 namespace lockmark {
 
+// A driver adds this counter if the server publishes a session's last counts only when it ends.
+inline constexpr const char* completed_at_disconnect = "completed_at_disconnect";
+
 enum class work_kind : std::uint8_t { other_clients, log_sync, replication, background };
 
 enum class work_effect : std::uint8_t {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/lists.hpp"
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
@@ -120,6 +121,8 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   const server_counters after =
       co_await calls_.wait_for(setup_.behind.counters(loop_, deadline), deadline, "counters");
   r.server = grown(server_before_, after);
+  r.server.erase(completed_at_disconnect);
+  connections_after_load_ = found_in(after, "now.connections");
   if (!after.empty()) r.server_replied = true;
   resources_.see(after);
   r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
@@ -216,9 +219,33 @@ task<void> run_controller::close(result& r) {
   if (pool_started_) {
     watch_->look(phase::cleaning, 0, 0);
     co_await end_workers(r);
+    co_await complete_counts(r);
   }
   // The lock comes last, because its marker also covers rows on its target.
   for (auto t = targets_.rbegin(); t != targets_.rend(); ++t) co_await clean_up(*t, r);
+}
+
+// Waits until the server has closed the load's connections, unless other clients hide that.
+task<void> run_controller::complete_counts(result& r) {
+  constexpr duration closed_within = 1s;
+  if (r.how != ending::complete || !server_before_.contains(completed_at_disconnect)) co_return;
+  const demand& load = targets_.front().load;
+  const std::uint64_t closing = std::min<std::uint64_t>(
+      connections_after_load_, std::uint64_t{load.instances} * load.client_connections());
+  try {
+    server_counters now;
+    for (const time_point give_up_at = loop_.now() + closed_within; loop_.now() < give_up_at;) {
+      now = co_await read_counters(2s);
+      const std::uint64_t open = found_in(now, "now.connections");
+      if (setup_.external || open + closing <= connections_after_load_) break;
+      co_await loop_.sleep_for(50ms);
+    }
+    for (const auto& [name, count] : grown(server_before_, now)) {
+      if (r.server.contains(name)) r.server[name] = count;
+    }
+  } catch (const std::exception&) {
+    co_return;  // the counts from before the sessions closed remain
+  }
 }
 
 task<void> run_controller::end_workers(result& r) {

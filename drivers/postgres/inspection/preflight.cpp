@@ -200,8 +200,8 @@ task<void> check_publications(control_connection& c, time_point deadline) {
   if (slots == "0") co_return;
   throw usage_error(
       "{}: publication '{}' would include lockmark's table, which would stop logical replication "
-      "on subscribers that do not have it; use a database or schema that is not published, or an "
-      "advisory lock",
+      "on subscribers that do not have it; use a database or schema that is not published. Only "
+      "an advisory lock in a job without writes needs no table",
       c.link().where().shown(), quotable(publication));
 }
 

@@ -109,6 +109,12 @@ task<server_counters> read_counters(control_connection& c, time_point deadline) 
     for (std::size_t i = 0; i < counter_names.size(); ++i) {
       if (r.cell(i)) totals[counter_names[i]] = r.number(i);
     }
+    // A pooler's connections to the server are not the run's, and do not close with it.
+    if (c.link().is_pooled()) {
+      totals.erase("now.connections");
+    } else {
+      totals[completed_at_disconnect] = 1;
+    }
   }
   const std::string wal =
       co_await c.try_value("SELECT (pg_current_wal_lsn() - '0/0'::pg_lsn)::bigint", deadline);

@@ -139,8 +139,7 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
       (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
   if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
   if (!a.unknown && a.sqlstate == state::lock_not_available) return refusal::busy;
-  if (report_conflict(a))
-    return a.sqlstate == state::deadlock && r.joins ? refusal::deadlock : refusal::busy;
+  if (report_conflict(a)) return a.sqlstate == state::deadlock ? refusal::deadlock : refusal::busy;
   pool_.report(sentence(c.where(), "acquire a lock", a));
   if (a.unknown) return *a.unknown;
   if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "acquire a lock", a));
