@@ -162,6 +162,8 @@ void read_writes(const json& writes, row& r) {
   if (writes.is_null()) return;
   r.write_mode = writes.at("mode");
   r.is_control = writes.at("control");
+  if (const json& why = look(writes, {"protection"}); why.is_object())
+    r.protection = verdicts::saved_message(why);
   const std::string target = writes.at("target");
   const std::string version = writes.at("server").value("server.version", "");
   r.database = writes.at("server").value("server.flavour", target.substr(0, target.find(':'))) +

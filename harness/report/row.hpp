@@ -83,6 +83,7 @@ struct row {
   std::string write_mode;
   std::string database;  // the product and version that had the rows
   bool is_control = false;
+  std::optional<message> protection;  // why the run lost no update
   std::uint64_t clients = 0;
   bool has_one_client_per_instance = false;
   // Unset if unknown; row_of leaves them unset.

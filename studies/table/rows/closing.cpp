@@ -132,6 +132,10 @@ std::vector<std::string> sentences_of(const std::vector<const row*>& rows, bool 
       all.push_back(text_of({std::string(id), {listed(std::move(names), names_all, in)}}, in));
     }
   }
+  for (const row* r : rows) {
+    if (const auto why = why_control_lost_none(*r, name_with_options(*r), in))
+      all.push_back(text_of(*why, in));
+  }
   if (!ranks_differ && std::ranges::count_if(rows, ranked) > 1) {
     all.push_back(text_of({"closing_alike", {}}, in));
   }
@@ -149,6 +153,12 @@ waits waits_of(const row& r) {
   if (std::ranges::find(all, std::optional(false)) != all.end()) return waits::uneven;
   const bool known = std::ranges::all_of(all, [](const auto& one) { return one.has_value(); });
   return known ? waits::even : waits::unknown;
+}
+
+std::optional<message> why_control_lost_none(const row& r, const std::string& name, language in) {
+  if (!r.is_control || r["lost_updates"].value != 0) return std::nullopt;
+  const message why = r.protection.value_or(message{"verdict_blind_control", {}});
+  return message{"closing_control_lost_none", {name, text_of(why, in)}};
 }
 
 bool is_sound(const row& r) {

@@ -35,4 +35,7 @@ std::string closing_text(const std::vector<row>& rows, language in = language::e
 // if there is none.
 const row* best_of(const std::vector<row>& rows);
 
+// Nothing unless the row is a control that lost no update.
+std::optional<message> why_control_lost_none(const row& r, const std::string& name, language in);
+
 }  // namespace lockmark::report

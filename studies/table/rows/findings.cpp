@@ -9,6 +9,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/language.hpp"
 
@@ -467,6 +468,10 @@ void findings::add_safety(layout_parts& to) const {
   add_class_limits(to);
   add_unguaranteed(to);
   add_list(rows_where(rows_, std::mem_fn(&row::is_control)), "closing_controls", to);
+  for (const row& r : rows_) {
+    if (const auto why = why_control_lost_none(r, name(r), in_))
+      to.conclusion.push_back(sentence_of(*why, in_));
+  }
   if (failed_.empty() && !tested_.empty() && to.names_winners) {
     to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
   }
