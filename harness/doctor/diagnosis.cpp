@@ -73,9 +73,10 @@ task<void> check_server_work(loop& l, subject& what, checklist& checks) {
     checks.push_back(
         {"server work",
          work.kind == work_kind::other_clients ? check_status::warning : check_status::ok,
-         fmt::format("{} takes {} ms on average (count: {}), and {}", work.name,
-                     work.each_us / 1000, work.events,
-                     stalls ? "every request waits for it" : "each write waits for it")});
+         fmt::format(
+             "{} takes {} ms on average (count since the server started: {}), and {}", work.name,
+             work.each_us / 1000, work.events,
+             stalls ? "every request waited for it" : "each of those writes waited for it")});
   }
 }
 

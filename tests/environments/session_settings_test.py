@@ -175,6 +175,39 @@ class Quick(Settings):
                          "resource.write=locked", "lease=20ms", "hold=50ms")
         self.assert_lost(run, "ended_lease", "lease, session or time limit ended")
 
+    def test_a_careful_holder_whose_commit_outlasts_its_lease_is_a_second_holder(self):
+        run = self.stock("local:redis", "redis/lua", "resource.write=locked", "holder=careful",
+                         "resource.target=local:postgres", "lease=300ms", "rtt=100ms",
+                         "retry=spin")
+        self.assertGreater(run["safety"]["certain_violations"], 0, run["text"])
+
+    def test_postgres_counts_are_complete(self):
+        servers = self.enterContext(Servers("postgres?deadlock_timeout=20ms"))
+        done, [run] = self.run_unstalled("transfer", "--on", servers.url, "--lock",
+                                         "postgres/for_update", "--keys", "uniform(4)", *SHORT)
+        wait_for(lambda: not sql(servers, "postgres", "SELECT 1 FROM pg_stat_activity "
+                                 "WHERE usename = 'lockmark'"), "the sessions' end")
+        counted = int(sql(servers, "postgres", "SELECT sum(deadlocks) FROM pg_stat_database"))
+        self.assertGreater(counted, 0)
+        # Each client may have had one attempt that began outside the measurement.
+        clients = run["run"]["instances"] * run["run"]["clients_per_instance"]
+        self.assertIn(counted - run["deadlocks"]["aborted_attempts"], range(clients + 1), done.text)
+        self.assertEqual(run["cost_per_acquire"]["server"]["deadlocks"], counted)
+
+    def test_doctor_warns_of_writes_that_a_statement_log_refuses(self):
+        servers = self.enterContext(Servers("mysql?log_bin=ON&binlog_format=STATEMENT"))
+        for level, is_refused in (("read_committed", True), ("server", False)):
+            done = self.call("doctor", servers.url, "--job", "stock",
+                             *settings(f"resource.isolation={level}"))
+            self.assertEqual("error 1665" in done.text, is_refused, done.text)
+
+    def test_a_table_says_what_protected_its_control(self):
+        done = self.call("table", "--scenarios", "stock", "--locks", "redis/lua", "--on",
+                         "local:redis", "--repeats", "1", "--format", "md", *SHORT, *settings(
+                             *EARLY_RELEASE, "resource.control=true",
+                             "resource.isolation=serializable"))
+        self.assertRegex(done.text, "For redis/lua.* read waits for the commit")
+
     def test_a_failover_that_loses_commits_is_named(self):
         with Servers("mysql-replicated?rpl_semi_sync_master_enabled=0") as servers:
             self.lose_commits_in_a_failover(

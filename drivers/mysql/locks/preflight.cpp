@@ -12,6 +12,7 @@
 #include "drivers/mysql/inspection/quotas.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
+#include "drivers/sql/options.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -22,7 +23,7 @@ constexpr std::string_view variables_query =
     "'tx_isolation','transaction_isolation','wait_timeout','idle_transaction_timeout',"
     "'idle_readonly_transaction_timeout','kill_idle_transaction',"
     "'innodb_lock_wait_timeout','max_statement_time','max_execution_time',"
-    "'group_replication_group_name')";
+    "'group_replication_group_name','log_bin','sql_log_bin','binlog_format')";
 
 constexpr std::string_view status_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected','wsrep_cluster_size',"
@@ -92,6 +93,7 @@ struct run_check {
   void look_at_balancer(std::size_t servers);
   void look_at_descriptors();
   void look_at_isolation();
+  void look_at_binary_log(const table& rows);
   void look_at_wait();
   void look_at_other_servers();
 };
@@ -200,6 +202,23 @@ void run_check::look_at_isolation() {
   }
 }
 
+// Not fatal, because a filter may keep this database out of the log.
+void run_check::look_at_binary_log(const table& rows) {
+  if (value_of(said, "log_bin") != "ON" || value_of(said, "sql_log_bin") == "OFF" ||
+      value_of(said, "binlog_format") != "STATEMENT" ||
+      !(rows.uses().updates || rows.uses().deletes))
+    return;
+  std::string level = rows.isolation();
+  for (const char* name : {"tx_isolation", "transaction_isolation"}) {
+    if (level.empty()) level = value_of(said, name);
+  }
+  if (!sql::isolation_as_in_jobs(level).starts_with("read_")) return;
+  remark(fmt::format(
+      "{}: with binlog_format=STATEMENT, the server refuses every logged write at the level {} "
+      "(error 1665). Use repeatable_read, or a server with binlog_format MIXED or ROW",
+      at.shown(), sql::isolation_as_in_jobs(level)));
+}
+
 void run_check::look_at_wait() {
   std::chrono::seconds limit = row_wait_limit(load.wait);
   const bool is_mysql = said.contains("max_execution_time");
@@ -304,6 +323,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
   server.link().quit();
   now.look_at_descriptors();
   if (rows.isolation().empty()) now.look_at_isolation();
+  now.look_at_binary_log(rows);
   now.look_at_wait();
   now.look_at_other_servers();
   if (about.one_server && !now.said.empty()) {
