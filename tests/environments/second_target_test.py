@@ -60,12 +60,12 @@ class Quick(Case):
         def inserts():
             return int(as_admin(self.mysql, "SHOW GLOBAL STATUS LIKE 'Com_insert'").split()[1])
 
-        url = self.account(self.mysql, "WITH MAX_UPDATES_PER_HOUR 100")
+        url = self.account(self.mysql, "WITH MAX_UPDATES_PER_HOUR 300")
         light = ("--rate", "5/s", "--duration", "400ms")
         before = inserts()
         done = self.run_briefly(url, *light, "--keys", "uniform(500000)")
-        self.assert_stopped(done, self.mysql, "may have used .*MAX_UPDATES_PER_HOUR 100")
-        self.assertLessEqual(inserts() - before, 55)
+        self.assert_stopped(done, self.mysql, "may have used .*MAX_UPDATES_PER_HOUR 300")
+        self.assertLessEqual(inserts() - before, 155)
 
         done = self.run_briefly(url, *light, "--keys", "uniform(11000)", "--out", "fits")
         [run] = self.runs("fits")

@@ -327,8 +327,12 @@ class redis_driver final : public driver {
     if (!has_counters_) co_return;
     const std::string address = to_string(server.address());
     report_info(stats, commandstats, commands_of(recipe_, run_), address, counted);
-    const reply effort = co_await server.ask(deadline, "CONFIG", "GET", "active-expire-effort");
-    expiries_[address].add(stats, number_in(setting_in(effort)));
+    std::uint64_t effort = 0;  // it matters only if a cycle has reached its limit
+    if (number_in(info_field(stats, "expired_time_cap_reached_count")) > 0) {
+      const reply setting = co_await server.ask(deadline, "CONFIG", "GET", "active-expire-effort");
+      effort = number_in(setting_in(setting));
+    }
+    expiries_[address].add(stats, effort);
     expiries_[address].report(address, counted);
     const reply slow_log = co_await server.ask(deadline, "SLOWLOG", "GET", "64");
     slow_logs_[address].add(slow_log);
