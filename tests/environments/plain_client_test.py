@@ -22,11 +22,11 @@ if sys.executable != SYSTEM_PYTHON and not all(map(importlib.util.find_spec,
                                                    ("psycopg2", "pymysql"))):
     os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, "-B", *sys.argv])
 
-import plain_client
-import sql_configurations
-from plain_client import Outcome
-from sql_configurations import Configuration
-from support import Case, Servers, main
+import plain_client  # noqa: E402
+import sql_configurations  # noqa: E402
+from plain_client import Outcome  # noqa: E402
+from sql_configurations import Configuration  # noqa: E402
+from support import Case, Servers, main  # noqa: E402
 
 # The timeouts are long, so that a busy machine causes no errors.
 JOB = """\
