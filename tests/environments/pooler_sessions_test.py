@@ -61,9 +61,8 @@ class Extended(Poolers):
         """It looks like a direct connection, but lends a session only to the same application."""
         with Servers("postgres" + SERVER) as servers, pgpool(servers, more=NO_PGPOOL_RESET) as url:
             self.next_clients(url, ("atomic_update",), PGPOOL_CHILDREN)
-            runs = (self.run_stock(url, "for_update") for _ in range(PGPOOL_CHILDREN))
-            refused = next(done for done in runs if done.returncode == 2)
-            self.assertIn("add DISCARD ALL to reset_query_list", refused.text)
+            # Later runs get the sessions of earlier ones, with their prepared statements.
+            self.next_clients(url, ("for_update",) * 8, 1)
 
 
 if __name__ == "__main__":

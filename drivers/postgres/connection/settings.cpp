@@ -29,6 +29,12 @@ task<answer> greet_server(connection& c, const greeting& hello, time_point deadl
   std::vector<std::string> statements;
   for (const auto& [name, value] : wanted) statements.push_back(set_statement(c, name, value));
   answer all = co_await c.batch(statements, hello.prepared, deadline);
+  // Pgpool-II can look like a direct connection, and hand out the session of an earlier run.
+  if (!all.unknown && all.sqlstate == "42P05") {
+    answer discarded = co_await c.query("DISCARD ALL", deadline);
+    if (discarded.unknown) co_return discarded;
+    if (discarded.done()) all = co_await c.batch(statements, hello.prepared, deadline);
+  }
   const auto is_unsupported = [](const answer& a) {
     return a.sqlstate == "42704" || a.sqlstate == "0A000";
   };
