@@ -50,7 +50,7 @@ struct value_type {
 };
 
 constexpr value_type count{"0 to 1000000", is_count<0, 1'000'000>};
-constexpr value_type size{"1 to 1000000", is_count<1, 1'000'000>};
+constexpr value_type large_count{"1 to 1000000", is_count<1, 1'000'000>};
 constexpr value_type delay{"whole milliseconds from 0ms to 1h", is_milliseconds<0>};
 constexpr value_type period{"whole milliseconds from 1ms to 1h", is_milliseconds<1>};
 constexpr value_type factor{"a decimal between 0 and 1", is_factor};
@@ -71,10 +71,10 @@ struct library_option {
 constexpr std::string_view no_retries = "retries=off";
 
 constexpr auto all_options = std::to_array<library_option>({
-    {"exec/redisson*", "connection_pool_size", size, "the most connections to each server"},
-    {"exec/redisson*", "subscription_pool_size", size,
+    {"exec/redisson*", "connection_pool_size", large_count, "the most connections to each server"},
+    {"exec/redisson*", "subscription_pool_size", large_count,
      "the most connections to each server for subscriptions"},
-    {"exec/redisson*", "subscriptions_per_connection", size,
+    {"exec/redisson*", "subscriptions_per_connection", large_count,
      "the most subscriptions on one connection. Each key that a process waits for takes one"},
     {"exec/redisson*", "retry_attempts", count, "how often a command that failed is sent again"},
     {"exec/redisson*", "retry_interval", period, "the pause before a command is sent again"},
@@ -100,7 +100,7 @@ constexpr auto all_options = std::to_array<library_option>({
     {"exec/node_redlock", "drift_factor", factor,
      "the share of the lease that is reserved for clock drift"},
 
-    {"exec/redsync", "tries", size,
+    {"exec/redsync", "tries", large_count,
      "the most tries of one acquire. By default, it tries until the job's wait ends", no_retries},
     {"exec/redsync", "retry_delay", delay, "the pause between two tries", no_retries},
     {"exec/redsync", "drift_factor", factor,
@@ -108,7 +108,7 @@ constexpr auto all_options = std::to_array<library_option>({
     {"exec/redsync", "timeout_factor", factor, "the share of the lease that one try may take"},
     {"exec/redsync", "fail_fast", flag,
      "whether a call returns as soon as a majority of the servers has decided it"},
-    {"exec/redsync", "pool_size", size,
+    {"exec/redsync", "pool_size", large_count,
      "the most connections of an instance to each server. By default, no client waits for one"},
 
     {"exec/etcd", "keepalive_time", ping_period,
@@ -116,20 +116,21 @@ constexpr auto all_options = std::to_array<library_option>({
     {"exec/etcd", "keepalive_timeout", period,
      "the time allowed for the reply to a ping before the client reconnects", "keepalive_time="},
 
-    {"exec/shedlock", "pool_size", size,
+    {"exec/shedlock", "pool_size", large_count,
      "the most connections of an instance. By default, there is one for each client"},
-    {"exec/go_pglock", "pool_size", size,
+    {"exec/go_pglock", "pool_size", large_count,
      "the most connections of an instance. Each holder and waiter borrows one. By default, each "
      "client keeps a connection for every key that it has used"},
 
     {"exec/redis_py", "sleep", period, "the pause between two tries"},
-    {"exec/redis_py", "max_connections", size,
+    {"exec/redis_py", "max_connections", large_count,
      "the most connections of an instance. A command that finds none free fails"},
     {"exec/redis_py", "socket_timeout", period, "the time allowed for the reply to a command"},
 
     {"exec/spring", "idle_between_tries", period, "the pause between two tries of a spin lock",
      "type=pubsub"},
-    {"exec/spring", "cache_capacity", size, "the number of lock objects that the registry keeps"},
+    {"exec/spring", "cache_capacity", large_count,
+     "the number of lock objects that the registry keeps"},
     {"exec/spring", "command_timeout", period, "the time allowed for the reply to a command"},
 
     {"exec/kazoo", "max_tries", count,

@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration look_again_after = 1ms;
+constexpr duration exit_poll_interval = 1ms;
 // Limits once the load is told to end: the longest stop of a participant, and its longest silence.
 constexpr duration wake_after = 2s;
 constexpr duration kill_after = 10s;
@@ -180,7 +180,7 @@ task<bool> process_worker_pool::join(loop& controller, duration patience) {
       kill(*m);
     }
     look_for_the_dead();
-    co_await controller.sleep_for(look_again_after);
+    co_await controller.sleep_for(exit_poll_interval);
   }
   co_return true;
 }

@@ -119,12 +119,12 @@ TEST(batches, show_a_broken_lock) {
 
 // The killed adapter's last report ends in a hold that it has long released.
 TEST(batches, of_a_killed_adapter_neither_fake_nor_hide_violations) {
-  for (int ms = 500; ms < 800; ms += 20) {
-    const time_point dies_at{std::chrono::milliseconds{ms}};
+  for (int at_ms = 500; at_ms < 800; at_ms += 20) {
+    const time_point dies_at{std::chrono::milliseconds{at_ms}};
     const result correct = run_adapter({"keys=one", "hold=7ms"}, {.dies_at = dies_at});
     EXPECT_EQ(correct.how, ending::failed);
     EXPECT_THAT(correct.why, testing::HasSubstr("was killed"));
-    EXPECT_EQ(correct.found.certain_violations + correct.found.possible_violations, 0U) << ms;
+    EXPECT_EQ(correct.found.certain_violations + correct.found.possible_violations, 0U) << at_ms;
     EXPECT_GT(correct.found.transfers, 50U);
   }
   const result broken = run_adapter({"keys=one", "hold=10s", "load.clients=1"},

@@ -35,16 +35,16 @@ TEST(cluster_events, a_failover_explains_reconnections_and_keeps_the_run_valid) 
 }
 
 TEST(cluster_events, a_failover_is_blamed_only_for_holds_within_their_lease) {
-  constexpr std::int64_t ms = 1'000'000;
+  constexpr std::int64_t ns_per_ms = 1'000'000;
   result r = complete_result();
   r.job.lease = std::chrono::milliseconds{20};
   r.found.certain_violations = 1;
-  r.found.violations = {{.first = {.granted_ns = 0, .release_sent_ns = 50 * ms},
-                         .second = {.granted_ns = 12 * ms},
+  r.found.violations = {{.first = {.granted_ns = 0, .release_sent_ns = 50 * ns_per_ms},
+                         .second = {.granted_ns = 12 * ns_per_ms},
                          .certain = true}};
   add_cluster_changes(r, {change_of_kind("failover")}, {}, false);
   EXPECT_FALSE(r.cluster.cause);
-  r.found.violations[0].first.release_sent_ns = 15 * ms;
+  r.found.violations[0].first.release_sent_ns = 15 * ns_per_ms;
   add_cluster_changes(r, {change_of_kind("failover")}, {}, false);
   EXPECT_EQ(r.cluster.cause.value_or("").id, "cause_failover");
 }

@@ -181,14 +181,14 @@ TEST(grpc_session, takes_http_for_what_it_is) {
   EXPECT_EQ(h.ends[1].message, "HTTP status 404");
 }
 
-struct lie {
+struct bad_reply {
   const char* name;
   fake_peer::behaviour tell;
   const char* complaint;
 };
 
 TEST(grpc_session, believes_no_lies) {
-  const lie lies[] = {
+  const bad_reply lies[] = {
       {"compressed",
        [](fake_peer& p, const fake_peer::call& c) { p.say(c.id, std::string("\1\0\0\0\1x", 6)); },
        "a compressed message"},
@@ -198,7 +198,7 @@ TEST(grpc_session, believes_no_lies) {
       {"a page", [](fake_peer& p, const fake_peer::call& c) { p.http(c.id, 200, "<html>"); },
        "a content type other than gRPC"},
   };
-  for (const lie& l : lies) {
+  for (const bad_reply& l : lies) {
     heard h(l.tell);
     h.ask("");
     EXPECT_FALSE(h.exchange()) << l.name;

@@ -28,8 +28,8 @@ using testing::Not;
 // Ample time for a connection, even on a busy machine.
 constexpr duration patience = 20s;
 
-struct hostile : testing::Test {
-  hostile() { prepare_library(); }
+struct hostile_mysql : testing::Test {
+  hostile_mysql() { prepare_library(); }
 
   real_clock clock;
   loop l{clock};
@@ -50,7 +50,7 @@ struct hostile : testing::Test {
     run_to_end(l, talk(*this, where, std::move(sql), within, e));
     return e;
   }
-  static task<void> talk(hostile& t, const endpoint& where, std::string sql, duration within,
+  static task<void> talk(hostile_mysql& t, const endpoint& where, std::string sql, duration within,
                          end& e) {
     const time_point start = t.l.now();
     try {
@@ -75,7 +75,7 @@ fake::script saying(fake::reply r) {
 }
 
 // The fake server and the client library speak the same protocol.
-TEST_F(hostile, an_honest_server_is_understood) {
+TEST_F(hostile_mysql, an_honest_server_is_understood) {
   const fake::server peer{saying({fake::result({"a", "b"}, {{"12", std::nullopt}, {"x", ""}})})};
   const end e = ask(peer);
   EXPECT_EQ(e.sentence, "");
@@ -83,7 +83,7 @@ TEST_F(hostile, an_honest_server_is_understood) {
 }
 
 // Inconsistent answers: each gives one sentence with the server, the statement and the fault.
-TEST_F(hostile, answers_that_make_no_sense) {
+TEST_F(hostile_mysql, answers_that_make_no_sense) {
   using fake::definition;
   using fake::end_of_rows;
   using fake::in_packets;
@@ -117,7 +117,7 @@ TEST_F(hostile, answers_that_make_no_sense) {
 }
 
 // The library would make room for all of them at once.
-TEST_F(hostile, no_more_columns_are_believed_than_anything_has) {
+TEST_F(hostile_mysql, no_more_columns_are_believed_than_anything_has) {
   using fake::definition;
   for (const std::uint64_t count : {std::uint64_t{columns_limit + 1}, std::uint64_t{250},
                                     std::uint64_t{0xc0cffff}, UINT64_MAX}) {
@@ -130,7 +130,7 @@ TEST_F(hostile, no_more_columns_are_believed_than_anything_has) {
 }
 
 // Incomplete definitions are ignored and do no harm.
-TEST_F(hostile, definitions_are_not_believed) {
+TEST_F(hostile_mysql, definitions_are_not_believed) {
   for (const std::string& definition :
        {std::string{"\xfb\xfb\xfb\xfb\xfb\xfb\xfb"}, std::string{"x"}, std::string{"\0", 1}}) {
     const fake::server peer{saying({fake::in_packets(
@@ -142,14 +142,14 @@ TEST_F(hostile, definitions_are_not_believed) {
 }
 
 // A valid shape, but not that of this statement's answer.
-TEST_F(hostile, rows_of_another_shape) {
+TEST_F(hostile_mysql, rows_of_another_shape) {
   const fake::server peer{saying({fake::result({"a"}, {{"1 "}, {std::nullopt}, {"a\nb\x80"}})})};
   const end e = ask(peer);
   sql::expect_refused_shapes(e.said);
 }
 
 // Endless bytes, as fast as possible. Little of them is kept.
-TEST_F(hostile, floods_are_cut_off) {
+TEST_F(hostile_mysql, floods_are_cut_off) {
   const std::string several = fake::in_packets(
       std::vector<std::string>(200, fake::definition("a column whose name is this long")));
   const std::string one_column =
@@ -195,7 +195,7 @@ TEST_F(hostile, floods_are_cut_off) {
 }
 
 // A deadline holds although bytes keep coming.
-TEST_F(hostile, trickling_does_not_put_off_deadlines) {
+TEST_F(hostile_mysql, trickling_does_not_put_off_deadlines) {
   constexpr duration limit = 150ms;
   constexpr duration late = 3s;  // a byte every 2 ms is 8 s for the answer, 300 ms for the greeting
   const std::string answer = fake::result({"a"}, {{std::string(4000, 'x')}});
@@ -222,7 +222,7 @@ TEST_F(hostile, trickling_does_not_put_off_deadlines) {
 }
 
 // A file is not sent even if the statement could ask for it.
-TEST_F(hostile, no_file_is_sent) {
+TEST_F(hostile_mysql, no_file_is_sent) {
   const std::string file = testing::TempDir() + "lockmark_hostile_test";
   std::ofstream{file} << "what nobody else should read";
   const fake::server peer{saying({fake::packet(1, "\xfb" + file) + fake::ok(0, 3)})};
@@ -233,7 +233,7 @@ TEST_F(hostile, no_file_is_sent) {
 }
 
 // No server gets the password in plain text, neither at once nor later, unless TLS is verified.
-TEST_F(hostile, no_password_is_sent_in_clear) {
+TEST_F(hostile_mysql, no_password_is_sent_in_clear) {
   for (const char* plugin : {"mysql_clear_password", "dialog"}) {
     for (const bool at_once : {true, false}) {
       for (const char* query : {"", "?tls=yes&verify=no"}) {
@@ -253,7 +253,7 @@ TEST_F(hostile, no_password_is_sent_in_clear) {
 }
 
 // A client that asks for TLS never goes on without it, verified or not.
-TEST_F(hostile, tls_is_not_given_up) {
+TEST_F(hostile_mysql, tls_is_not_given_up) {
   const fake::server peer{saying({fake::ok()})};
   for (const char* query : {"?tls=yes", "?tls=yes&verify=no"}) {
     EXPECT_THAT(ask(peer, "SELECT 1", patience, query).sentence, HasSubstr("TLS failed"));
@@ -263,7 +263,7 @@ TEST_F(hostile, tls_is_not_given_up) {
 
 // The library takes another path if the greeting has arrived before its first read, so this
 // repeats.
-TEST_F(hostile, a_stalled_tls_handshake_ends_at_the_deadline) {
+TEST_F(hostile_mysql, a_stalled_tls_handshake_ends_at_the_deadline) {
   fake::script s;
   s.first = {fake::greeting("mysql_native_password", fake::with_tls)};
   s.login = [](std::string_view) { return fake::reply{}; };
@@ -298,7 +298,7 @@ task<void> wipe(loop& l, driver& d) {
   co_await d.wipe(l, l.now() + patience);
 }
 
-TEST_F(hostile, no_lock_trusts_an_answer) {
+TEST_F(hostile_mysql, no_lock_trusts_an_answer) {
   const std::string shapes[] = {
       fake::ok(),
       fake::ok(7),

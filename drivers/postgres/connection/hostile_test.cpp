@@ -25,7 +25,7 @@ using testing::Not;
 // Ample time for a connection, even on a busy machine.
 constexpr duration patience = 20s;
 
-struct hostile : testing::Test {
+struct hostile_postgres : testing::Test {
   real_clock clock;
   loop l{clock};
   traffic unused;
@@ -45,8 +45,8 @@ struct hostile : testing::Test {
     run_to_end(l, talk(*this, where, std::move(sql), within, e));
     return e;
   }
-  static task<void> talk(hostile& t, const endpoint& where, std::string sql, duration within,
-                         end& e) {
+  static task<void> talk(hostile_postgres& t, const endpoint& where, std::string sql,
+                         duration within, end& e) {
     const time_point start = t.l.now();
     try {
       connection c{t.l, t.unused};
@@ -76,7 +76,7 @@ fake::script logging_in(fake::reply r) {
 }
 
 // The fake server and the client library speak the same protocol.
-TEST_F(hostile, an_honest_server_is_understood) {
+TEST_F(hostile_postgres, an_honest_server_is_understood) {
   const fake::server peer{saying({fake::result({"a", "b"}, {{"12", std::nullopt}, {"x", ""}})})};
   const end e = ask(peer);
   EXPECT_EQ(e.sentence, "");
@@ -84,7 +84,7 @@ TEST_F(hostile, an_honest_server_is_understood) {
 }
 
 // An answer that ends the session is no answer to the statement.
-TEST_F(hostile, a_last_word_leaves_the_statement_in_doubt) {
+TEST_F(hostile_postgres, a_last_word_leaves_the_statement_in_doubt) {
   const fake::server peer{
       saying({fake::error("57P01", "shutting down", "FATAL"), 0, {}, false, true})};
   EXPECT_EQ(ask(peer).said.unknown, doubt::connection_lost);
@@ -93,7 +93,7 @@ TEST_F(hostile, a_last_word_leaves_the_statement_in_doubt) {
 }
 
 // Inconsistent answers: each gives one sentence with the server, the statement and the fault.
-TEST_F(hostile, answers_that_make_no_sense) {
+TEST_F(hostile_postgres, answers_that_make_no_sense) {
   using fake::message;
   using fake::number;
   const std::pair<const char*, std::string> lies[] = {
@@ -122,7 +122,7 @@ TEST_F(hostile, answers_that_make_no_sense) {
 }
 
 // A valid shape, but not that of this statement's answer.
-TEST_F(hostile, rows_of_another_shape) {
+TEST_F(hostile_postgres, rows_of_another_shape) {
   const fake::server peer{saying({fake::result({"a"}, {{"1 "}, {std::nullopt}, {"a\nb\x80"}})})};
   const end e = ask(peer);
   sql::expect_refused_shapes(e.said);
@@ -139,7 +139,7 @@ std::string repeated(std::string_view text, std::size_t times) {
 }
 
 // Endless bytes, as fast as possible. Little of them is kept.
-TEST_F(hostile, floods_are_cut_off) {
+TEST_F(hostile_postgres, floods_are_cut_off) {
   constexpr std::size_t bearable = std::size_t{24} << 20;
   const std::string columns = fake::description(fake::cells(64, "c"));
   struct flood {
@@ -186,7 +186,7 @@ TEST_F(hostile, floods_are_cut_off) {
   }
 }
 
-task<void> ask_again_and_again(hostile& t, const endpoint& where, std::string& sentence) {
+task<void> ask_again_and_again(hostile_postgres& t, const endpoint& where, std::string& sentence) {
   connection c{t.l, t.unused};
   co_await connect_or_throw(c, where, t.l.now() + patience);
   try {
@@ -197,7 +197,7 @@ task<void> ask_again_and_again(hostile& t, const endpoint& where, std::string& s
 }
 
 // What the library keeps for ever, a little with each answer.
-TEST_F(hostile, what_adds_up_is_cut_off) {
+TEST_F(hostile_postgres, what_adds_up_is_cut_off) {
   int count = 0;
   fake::script s;
   s.answer = [&](std::string_view) {
@@ -215,7 +215,7 @@ TEST_F(hostile, what_adds_up_is_cut_off) {
 }
 
 // A deadline holds although bytes keep coming.
-TEST_F(hostile, trickling_does_not_put_off_deadlines) {
+TEST_F(hostile_postgres, trickling_does_not_put_off_deadlines) {
   constexpr duration limit = 150ms;
   constexpr duration late = 3s;  // a byte every 2 ms is 8 s for the answer
   const std::string answer = fake::result({"a"}, {{std::string(4000, 'x')}});
@@ -231,7 +231,7 @@ TEST_F(hostile, trickling_does_not_put_off_deadlines) {
 }
 
 // No server gets the password in plain text, neither at once nor later, unless TLS is verified.
-TEST_F(hostile, no_password_is_sent_in_clear) {
+TEST_F(hostile_postgres, no_password_is_sent_in_clear) {
   const fake::server at_once{logging_in({fake::demand_password(3)})};
   fake::script s;
   s.login = [asked = false](std::string_view) mutable {
@@ -246,7 +246,7 @@ TEST_F(hostile, no_password_is_sent_in_clear) {
 }
 
 // A client that asks for TLS never goes on without it, verified or not.
-TEST_F(hostile, tls_is_not_given_up) {
+TEST_F(hostile_postgres, tls_is_not_given_up) {
   const fake::server peer{saying({fake::done()})};
   for (const char* query : {"?tls=yes", "?tls=yes&verify=no", "?sslmode=require"}) {
     EXPECT_THAT(ask(peer, "SELECT 1", patience, query).sentence, HasSubstr("TLS failed")) << query;
@@ -254,7 +254,7 @@ TEST_F(hostile, tls_is_not_given_up) {
 }
 
 // What is no server of this kind.
-TEST_F(hostile, strangers_are_named) {
+TEST_F(hostile_postgres, strangers_are_named) {
   for (const char* text : {"", "HTTP/1.1 400 Bad Request\r\n\r\n", "-ERR unknown command\r\n"}) {
     const fake::server peer{logging_in({text, 0, {}, false, true})};
     EXPECT_THAT(ask(peer).sentence, HasSubstr("not a PostgreSQL server")) << text;
@@ -285,7 +285,7 @@ task<void> wipe(loop& l, driver& d) {
   co_await d.wipe(l, l.now() + 200ms);
 }
 
-TEST_F(hostile, a_proxy_may_disconnect_at_any_introspection) {
+TEST_F(hostile_postgres, a_proxy_may_disconnect_at_any_introspection) {
   fake::script s;
   s.answer = [](std::string_view sql) -> fake::reply {
     if (sql == "SHOW transaction_read_only") return {fake::result({"a"}, {{"off"}})};
@@ -304,7 +304,7 @@ TEST_F(hostile, a_proxy_may_disconnect_at_any_introspection) {
   }
 }
 
-TEST_F(hostile, no_lock_trusts_an_answer) {
+TEST_F(hostile_postgres, no_lock_trusts_an_answer) {
   const std::string shapes[] = {
       fake::done(),
       fake::done("UPDATE 7"),

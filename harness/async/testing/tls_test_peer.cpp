@@ -104,7 +104,7 @@ struct echo_server::state {
     }
     // Closing with unread data would reset the connection, and the client would lose the last
     // bytes.
-    while (read(peer, room.data(), room.size()) > 0) continue;
+    while (::read(peer, room.data(), room.size()) > 0) continue;
     SSL_free(ssl);
     close(peer);
   }

@@ -28,7 +28,7 @@ std::vector<stretch> read(const std::string& text, std::string& damage) {
   return read_timeline(in, damage);
 }
 
-TEST(timeline, reads_counts_by_their_names) {
+TEST(chart_timeline, reads_counts_by_their_names) {
   std::string damage;
   const auto all = read(line(0, 9, 1) + line(0.5, 20, 0), damage);
   ASSERT_EQ(all.size(), 2U);
@@ -41,7 +41,7 @@ TEST(timeline, reads_counts_by_their_names) {
 }
 
 // A killed run leaves an incomplete last line; one in the middle is damage.
-TEST(timeline, ends_where_it_cannot_be_read) {
+TEST(chart_timeline, ends_where_it_cannot_be_read) {
   std::string damage;
   EXPECT_EQ(read(line(0, 9, 1) + R"({"at_s":0.5,"le)", damage).size(), 1U);
   EXPECT_EQ(damage, "");
@@ -51,7 +51,7 @@ TEST(timeline, ends_where_it_cannot_be_read) {
 }
 
 // Joining intervals loses nothing.
-TEST(timeline, joins_neighbours) {
+TEST(chart_timeline, joins_neighbours) {
   std::vector<stretch> fine;
   std::string damage, text;
   for (int i = 0; i < 7; ++i) text += line(i * 0.5, 10 + i, i);
@@ -66,7 +66,7 @@ TEST(timeline, joins_neighbours) {
 }
 
 // The last few milliseconds are not a separate stretch.
-TEST(timeline, has_no_sliver_at_its_end) {
+TEST(chart_timeline, has_no_sliver_at_its_end) {
   std::vector<stretch> fine(3);
   for (std::size_t i = 0; i < 3; ++i) {
     fine[i].begin_s = static_cast<double>(i);
