@@ -12,11 +12,23 @@ target_compile_options(lm_flags INTERFACE -Wno-mismatched-new-delete)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   target_compile_options(lm_flags INTERFACE -fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
-# By default, g++ collects garbage from 128 MiB on, which takes up to a tenth of its time here.
+# The memory for each compiler, if one runs on every core. A container may have a lower limit.
 cmake_host_system_information(RESULT lm_memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 cmake_host_system_information(RESULT lm_cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR lm_ample_memory_mib "${lm_cores} * 3072")
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND lm_memory_mib GREATER lm_ample_memory_mib)
+foreach(file IN ITEMS memory.max memory/memory.limit_in_bytes)
+  if(EXISTS /sys/fs/cgroup/${file})
+    file(STRINGS /sys/fs/cgroup/${file} limit REGEX "^[0-9]+$")
+    if(limit)
+      math(EXPR limit "${limit} >> 20")
+      if(limit LESS lm_memory_mib)
+        set(lm_memory_mib ${limit})
+      endif()
+    endif()
+  endif()
+endforeach()
+math(EXPR lm_memory_per_core_mib "${lm_memory_mib} / ${lm_cores}")
+# By default, g++ collects garbage from 128 MiB on, which takes up to a tenth of its time here.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND lm_memory_per_core_mib GREATER 3072)
   target_compile_options(lm_flags INTERFACE --param=ggc-min-heapsize=786432)
 endif()
 # A precompiled header is valid only for targets that have the same definitions.
@@ -58,17 +70,20 @@ function(share_headers name kind level)
   endif()
 endfunction()
 
-# lockmark_library(NAME OPTIMIZE level [ALSO_IN_DEBUG] SOURCES files... [USES libraries...])
-# OPTIMIZE is the level of a Release build: O2 for code that runs once per attempt, O1 for other code
-# that computes a lot, and Og for the rest. O0 is not allowed: the linker keeps any one copy of an
-# inline function, and an unoptimized copy would slow down the measured path.
+# lockmark_library(NAME OPTIMIZE level [ALSO_IN_DEBUG] SOURCES files... [COLD_SOURCES files...]
+#                  [USES libraries...])
+# OPTIMIZE is the level of a Release build: O2 for code that runs once per attempt or computes a lot,
+# and Og for the rest. COLD_SOURCES are the rest of an O2 library, which batches.cmake gives Og.
+# O0 is not allowed: the linker keeps any one copy of an inline function, and an unoptimized copy
+# would slow down the measured path.
 # With ALSO_IN_DEBUG, a Debug build uses O1. That is for code in which tests spend much time.
 function(lockmark_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALSO_IN_DEBUG" "OPTIMIZE" "SOURCES;USES")
-  if(NOT arg_OPTIMIZE MATCHES "^O[12g]$")
-    message(FATAL_ERROR "${name} must state its optimization level: OPTIMIZE O2, O1 or Og")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALSO_IN_DEBUG" "OPTIMIZE" "SOURCES;COLD_SOURCES;USES")
+  if(NOT arg_OPTIMIZE MATCHES "^O[2g]$")
+    message(FATAL_ERROR "${name} must state its optimization level: OPTIMIZE O2 or Og")
   endif()
-  add_library(${name} STATIC ${arg_SOURCES})
+  add_library(${name} STATIC ${arg_SOURCES} ${arg_COLD_SOURCES})
+  set_target_properties(${name} PROPERTIES LOCKMARK_COLD_SOURCES "${arg_COLD_SOURCES}")
   set_property(GLOBAL APPEND PROPERTY lm_libraries_${arg_OPTIMIZE} ${name})
   target_link_libraries(${name} PUBLIC lm_flags ${arg_USES})
   if(CMAKE_BUILD_TYPE STREQUAL Release)

@@ -3,7 +3,7 @@ lockmark_library(lm_schemes OPTIMIZE O2
   SOURCES schemes.cpp)
 lockmark_library(lm_combined OPTIMIZE O2
   SOURCES combined.cpp USES lm_async)
-lockmark_library(lm_cluster_watch OPTIMIZE O2
+lockmark_library(lm_cluster_watch OPTIMIZE Og
   SOURCES server_sample.cpp cluster_watch.cpp
   USES lm_async lm_config fmt::fmt)
 lockmark_test(cluster_watch_test SOURCES cluster_watch_test.cpp USES lm_cluster_watch LABELS unit)

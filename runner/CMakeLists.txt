@@ -25,7 +25,7 @@ lockmark_library(lm_runner OPTIMIZE Og
     lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string
     OpenSSL::Crypto)
 write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
-target_include_directories(lm_runner PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+target_include_directories(lm_runner PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 lockmark_test(runner_test
   SOURCES console/progress_test.cpp console/wrap_test.cpp execution/exit_status_test.cpp

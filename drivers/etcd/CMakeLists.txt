@@ -23,12 +23,13 @@ lockmark_library(lm_etcd_protocol OPTIMIZE O2 ALSO_IN_DEBUG
   USES fmt::fmt lm_etcd_wire ${NGHTTP2})
 target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
 lockmark_library(lm_etcd OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES connection/servers.cpp connection/channel.cpp connection/channel_calls.cpp
-    connection/leases.cpp connection/watches.cpp inspection/metrics_page.cpp
-    inspection/preflight.cpp locks/lock_session.cpp locks/driver.cpp locks/mutex.cpp
-    locks/lock_service.cpp locks/rw.cpp admin.cpp connection/channel_login.cpp
-    inspection/keyspace.cpp inspection/member_monitor.cpp inspection/quota.cpp
-    connection/required_call.cpp inspection/sampler.cpp
+  SOURCES connection/channel.cpp connection/channel_calls.cpp connection/leases.cpp
+    connection/watches.cpp locks/lock_session.cpp locks/mutex.cpp locks/lock_service.cpp
+    locks/rw.cpp
+  COLD_SOURCES admin.cpp connection/channel_login.cpp connection/required_call.cpp
+    connection/servers.cpp inspection/keyspace.cpp inspection/member_monitor.cpp
+    inspection/metrics_page.cpp inspection/preflight.cpp inspection/quota.cpp inspection/sampler.cpp
+    locks/driver.cpp
   USES lm_cluster_watch lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.

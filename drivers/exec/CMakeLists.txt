@@ -1,9 +1,9 @@
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec OPTIMIZE O2
-  SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
-    adapter_access.cpp adapter_log.cpp adapter_output.cpp call_failures.cpp
-    certificate_names.cpp cycle_wire.cpp cycles.cpp
-    handshake_warnings.cpp library_options.cpp plain_report.cpp
+  SOURCES session.cpp link.cpp wire.cpp wire_read.cpp child.cpp adapter_log.cpp adapter_output.cpp
+    call_failures.cpp cycle_wire.cpp cycles.cpp plain_report.cpp
+  COLD_SOURCES adapter_access.cpp certificate_names.cpp driver.cpp exec.cpp handshake_warnings.cpp
+    library_options.cpp
   USES lm_fingerprint lm_async lm_base lm_config lm_tls fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
   SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp

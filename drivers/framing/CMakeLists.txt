@@ -6,7 +6,7 @@ lockmark_library(lm_framing OPTIMIZE Og
   SOURCES stream.cpp text.cpp resp.cpp sql.cpp sql_text.cpp hpack.cpp http1.cpp bursts.cpp
     ../framers.cpp ${parsers}
   USES fmt::fmt ZLIB::ZLIB ${NGHTTP2})
-target_include_directories(lm_framing PRIVATE ${NGHTTP2_INCLUDE})
+target_include_directories(lm_framing PUBLIC ${NGHTTP2_INCLUDE})
 
 lockmark_test(framing_test
   SOURCES scripts_test.cpp sql_test.cpp stream_test.cpp testing/etcd_scripts.cpp

@@ -15,16 +15,16 @@ else()
 endif()
 
 lockmark_library(lm_mysql OPTIMIZE O2
-  SOURCES inspection/sampler.cpp connection/servers.cpp connection/route.cpp connection/answer.cpp
-    ${client} connection/connection.cpp connection/errors.cpp connection/tables.cpp
-    connection/connector.cpp connection/killer.cpp locks/table_session.cpp locks/bound_session.cpp
-    locks/table_driver.cpp locks/preflight.cpp connection/settings.cpp inspection/inspector.cpp
-    inspection/survey.cpp inspection/privileges.cpp inspection/table_lifecycle.cpp
-    inspection/quotas.cpp admin.cpp locks/shedlock_sql.cpp locks/for_update.cpp
-    locks/stock.cpp locks/get_lock.cpp
-    locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp connection/write_path.cpp
-    connection/wait_limits.cpp inspection/group.cpp inspection/latency_causes.cpp
-    inspection/session_facts.cpp
+  SOURCES connection/answer.cpp ${client} connection/connection.cpp connection/errors.cpp
+    connection/tables.cpp connection/connector.cpp connection/killer.cpp locks/table_session.cpp
+    locks/bound_session.cpp locks/shedlock_sql.cpp locks/for_update.cpp locks/stock.cpp
+    locks/get_lock.cpp locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp
+    connection/write_path.cpp connection/wait_limits.cpp
+  COLD_SOURCES admin.cpp connection/route.cpp connection/servers.cpp connection/settings.cpp
+    inspection/group.cpp inspection/inspector.cpp inspection/latency_causes.cpp
+    inspection/privileges.cpp inspection/quotas.cpp inspection/sampler.cpp
+    inspection/session_facts.cpp inspection/survey.cpp inspection/table_lifecycle.cpp
+    locks/preflight.cpp locks/table_driver.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp

@@ -1,15 +1,15 @@
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 
 lockmark_library(lm_postgres OPTIMIZE O2
-  SOURCES inspection/sampler.cpp connection/servers.cpp connection/answer.cpp
-    connection/wire_bytes.cpp connection/connection.cpp connection/login.cpp connection/errors.cpp
-    connection/tables.cpp connection/route.cpp connection/connector.cpp locks/lock_session.cpp
-    locks/bound_session.cpp locks/lock_driver.cpp inspection/preflight.cpp locks/advisory.cpp
-    locks/for_update.cpp
-    locks/stock.cpp locks/lease_row.cpp locks/unique_key.cpp connection/login_parameters.cpp
-    connection/settings.cpp connection/control_connection.cpp inspection/server_facts.cpp
-    inspection/session_facts.cpp
-    inspection/proxy_checks.cpp inspection/cleanup.cpp admin.cpp
+  SOURCES connection/answer.cpp connection/wire_bytes.cpp connection/connection.cpp
+    connection/errors.cpp connection/tables.cpp connection/connector.cpp locks/lock_session.cpp
+    locks/bound_session.cpp locks/advisory.cpp locks/for_update.cpp locks/stock.cpp
+    locks/lease_row.cpp locks/unique_key.cpp
+  COLD_SOURCES admin.cpp connection/control_connection.cpp connection/login.cpp
+    connection/login_parameters.cpp connection/route.cpp connection/servers.cpp
+    connection/settings.cpp inspection/cleanup.cpp inspection/preflight.cpp
+    inspection/proxy_checks.cpp inspection/sampler.cpp inspection/server_facts.cpp
+    inspection/session_facts.cpp locks/lock_driver.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::libpq)
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(connection/wire_bytes.cpp PROPERTIES

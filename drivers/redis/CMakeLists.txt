@@ -1,18 +1,18 @@
 find_package(OpenSSL REQUIRED)
 
 lockmark_library(lm_redis OPTIMIZE O2
-  SOURCES admin.cpp inspection/delete_keys.cpp inspection/inspector.cpp protocol/key_names.cpp
-    locks/permissions.cpp locks/lock_driver.cpp inspection/preflight.cpp connection/target.cpp
-    inspection/deployment_check.cpp connection/dialer.cpp inspection/independence.cpp
-    inspection/latency_causes.cpp
-    inspection/primary_poll.cpp inspection/server_census.cpp inspection/server_identity.cpp
-    connection/connection.cpp connection/connection_cluster.cpp connection/connection_pool.cpp
-    protocol/cluster_map.cpp connection/link.cpp connection/multiplexer.cpp
-    connection/sentinel_watch.cpp protocol/resp.cpp protocol/replies.cpp protocol/script.cpp
+  SOURCES protocol/key_names.cpp connection/connection.cpp connection/connection_cluster.cpp
+    connection/connection_pool.cpp protocol/cluster_map.cpp connection/link.cpp
+    connection/multiplexer.cpp protocol/resp.cpp protocol/replies.cpp protocol/script.cpp
     connection/subscription.cpp connection/topology_cache.cpp connection/wall_clock.cpp
     locks/watchdog.cpp locks/setnx.cpp locks/getset.cpp locks/owner_lock.cpp locks/lua_reentrant.cpp
     locks/redlock.cpp locks/redisson_session.cpp locks/redisson.cpp locks/redisson_fair.cpp
     locks/redisson_read_write.cpp locks/redisson_multi.cpp
+  COLD_SOURCES admin.cpp connection/dialer.cpp connection/sentinel_watch.cpp connection/target.cpp
+    inspection/delete_keys.cpp inspection/deployment_check.cpp inspection/independence.cpp
+    inspection/inspector.cpp inspection/latency_causes.cpp inspection/preflight.cpp
+    inspection/primary_poll.cpp inspection/server_census.cpp inspection/server_identity.cpp
+    locks/lock_driver.cpp locks/permissions.cpp
   USES lm_async lm_tls lm_config fmt::fmt OpenSSL::Crypto)
 
 lockmark_test(redis_unit_test

@@ -3,19 +3,20 @@ find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
 find_library(SASL2 sasl2 REQUIRED)
 find_path(SASL2_INCLUDE sasl/sasl.h REQUIRED)
 lockmark_library(lm_zookeeper OPTIMIZE O2
-  SOURCES connection/paths.cpp connection/servers.cpp connection/frames.cpp connection/handle.cpp
-    connection/handle_requests.cpp connection/session_socket.cpp connection/four_letter.cpp
-    locks/nodes.cpp locks/node_session.cpp locks/parents.cpp connection/tree.cpp
-    connection/dialer.cpp connection/relay.cpp connection/relay_cost.cpp connection/sasl_client.cpp
-    connection/server_stream.cpp connection/sockets.cpp inspection/quota.cpp
-    inspection/control_session.cpp inspection/inspect.cpp admin.cpp inspection/sampler.cpp
-    inspection/preflight.cpp locks/driver.cpp locks/persistent.cpp locks/ephemeral.cpp
-    locks/sequential.cpp locks/semaphore.cpp locks/multi.cpp inspection/statistics.cpp
+  SOURCES connection/paths.cpp connection/frames.cpp connection/handle.cpp
+    connection/handle_requests.cpp connection/session_socket.cpp locks/nodes.cpp
+    locks/node_session.cpp locks/parents.cpp connection/relay.cpp connection/server_stream.cpp
+    connection/sockets.cpp locks/persistent.cpp locks/ephemeral.cpp locks/sequential.cpp
+    locks/semaphore.cpp locks/multi.cpp
+  COLD_SOURCES admin.cpp connection/dialer.cpp connection/four_letter.cpp connection/relay_cost.cpp
+    connection/sasl_client.cpp connection/servers.cpp connection/tree.cpp
+    inspection/control_session.cpp inspection/inspect.cpp inspection/preflight.cpp
+    inspection/quota.cpp inspection/sampler.cpp inspection/statistics.cpp locks/driver.cpp
   USES lm_async lm_tls lm_config fmt::fmt ${ZOOKEEPER_ST} ${SASL2})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(connection/session_socket.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE} ${SASL2_INCLUDE})
+target_include_directories(lm_zookeeper PUBLIC ${ZOOKEEPER_INCLUDE} ${SASL2_INCLUDE})
 target_link_libraries(lm_zookeeper PUBLIC lm_cluster_watch)
 lockmark_test(zookeeper_unit_test
   SOURCES connection/frames_test.cpp connection/paths_test.cpp connection/servers_test.cpp

@@ -20,8 +20,8 @@ add_custom_command(OUTPUT ${generated_files}
     --grpc_out=${generated} --plugin=protoc-gen-grpc=${GRPC_PLUGIN} agents.proto
   DEPENDS agents.proto VERBATIM)
 add_library(lm_agents_wire STATIC ${generated_files})
-set_target_properties(lm_agents_wire PROPERTIES UNITY_BUILD OFF)
-set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OPTIONS -Og)
+# Events travel in packed bytes, so the messages need little optimization.
+target_compile_options(lm_agents_wire PRIVATE -Og)
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
@@ -31,10 +31,10 @@ lockmark_library(lm_agent_files OPTIMIZE Og
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
 lockmark_library(lm_agents OPTIMIZE O2
-  SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
-    assignment_writer.cpp coordinator.cpp credential_copies.cpp
-    coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp
-    invitation.cpp join_probe.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp
+  SOURCES event_codec.cpp far_member.cpp host_clock.cpp local_check.cpp
+  COLD_SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
+    assignment_writer.cpp coordinator.cpp coordinator_line.cpp credential_copies.cpp
+    findings_codec.cpp invitation.cpp join_probe.cpp locality.cpp merge_parts.cpp part.cpp
     refusals.cpp relay.cpp
   USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::SSL)
 lockmark_test(agents_unit_test

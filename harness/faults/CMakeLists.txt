@@ -6,8 +6,9 @@ lockmark_test(faults_test SOURCES plan_test.cpp schedule_test.cpp theory_test.cp
 lockmark_fuzz(fault_plan_fuzz SOURCES fault_plan_fuzz.cpp FUZZES lm_config)
 
 lockmark_library(lm_proxy OPTIMIZE O2
-  SOURCES proxy/command.cpp proxy/process.cpp proxy/serve.cpp proxy/sockets.cpp
-    proxy/tcp_proxy.cpp proxy/half_connection.cpp proxy/detour.cpp
+  SOURCES proxy/serve.cpp proxy/sockets.cpp proxy/tcp_proxy.cpp proxy/half_connection.cpp
+    proxy/detour.cpp
+  COLD_SOURCES proxy/command.cpp proxy/process.cpp
   USES lm_async lm_config lm_stats fmt::fmt nlohmann_json::nlohmann_json)
 add_executable(lockmark_proxy EXCLUDE_FROM_ALL proxy/proxy_main.cpp)
 target_link_libraries(lockmark_proxy PRIVATE lm_proxy)

@@ -1,8 +1,8 @@
 lockmark_library(lm_measure OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES attempt_log.cpp cgroup.cpp cpu_meter.cpp cpu_model.cpp error_counts.cpp
-    fault_findings.cpp gap_finder.cpp hiccup.cpp history_checker.cpp history_reader.cpp host.cpp
-    local_findings.cpp logged_errors.cpp proc_files.cpp resources.cpp run_processes.cpp
-    noise.cpp server_report.cpp stage_meter.cpp validity.cpp
+  SOURCES attempt_log.cpp error_counts.cpp gap_finder.cpp hiccup.cpp history_checker.cpp
+    history_reader.cpp local_findings.cpp stage_meter.cpp
+  COLD_SOURCES cgroup.cpp cpu_meter.cpp cpu_model.cpp fault_findings.cpp host.cpp logged_errors.cpp
+    noise.cpp proc_files.cpp resources.cpp run_processes.cpp server_report.cpp validity.cpp
   USES lm_async lm_base lm_check lm_config lm_faults lm_stats lm_waits fmt::fmt)
 lockmark_test(measure_test
   SOURCES cgroup_test.cpp cpu_meter_test.cpp cpu_model_test.cpp fault_findings_test.cpp

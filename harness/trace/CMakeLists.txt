@@ -1,10 +1,11 @@
 find_library(LOCKMARK_CSV csv REQUIRED)
 lockmark_library(lm_trace OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES choose_events.cpp choose_hold.cpp choose_key.cpp choose_marks.cpp choose_time.cpp
-    coarse_times.cpp column_search.cpp columns.cpp csv_layout.cpp csv_records.cpp csv_splitter.cpp
-    description.cpp digit_groups.cpp display.cpp input.cpp json_flattener.cpp json_records.cpp
-    key_census.cpp mapping.cpp monitor_rows.cpp pairing.cpp record_file.cpp recording.cpp
-    row_parser.cpp rows.cpp sample.cpp spool.cpp values.cpp vocabulary.cpp
+  SOURCES coarse_times.cpp columns.cpp csv_layout.cpp csv_records.cpp csv_splitter.cpp
+    digit_groups.cpp display.cpp input.cpp json_flattener.cpp json_records.cpp key_census.cpp
+    monitor_rows.cpp pairing.cpp record_file.cpp recording.cpp row_parser.cpp rows.cpp sample.cpp
+    spool.cpp values.cpp vocabulary.cpp
+  COLD_SOURCES choose_events.cpp choose_hold.cpp choose_key.cpp choose_marks.cpp choose_time.cpp
+    column_search.cpp description.cpp mapping.cpp
   USES lm_config fmt::fmt nlohmann_json::nlohmann_json ZLIB::ZLIB ${LOCKMARK_CSV})
 lockmark_test(trace_test
   SOURCES columns_test.cpp exports_test.cpp mapping_test.cpp pairing_test.cpp recording_test.cpp

@@ -1,4 +1,4 @@
-lockmark_library(lm_capacity_search OPTIMIZE O1 ALSO_IN_DEBUG
+lockmark_library(lm_capacity_search OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES search/confirmation.cpp search/edge_estimate.cpp search/evidence.cpp
     search/floor_estimate.cpp search/objective.cpp search/objective_evidence.cpp search/probe.cpp
     search/rate_search.cpp search/rate_search_conclusion.cpp model/deployment.cpp

@@ -1,4 +1,4 @@
-lockmark_library(lm_gate_decision OPTIMIZE O1 ALSO_IN_DEBUG
+lockmark_library(lm_gate_decision OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES decision/counts.cpp decision/decision.cpp decision/error_rates.cpp decision/hypothesis.cpp
     decision/large_effects.cpp decision/latencies.cpp decision/pooled.cpp decision/rank_shift.cpp
     decision/metric_names.cpp decision/samples.cpp decision/session.cpp
