@@ -8,9 +8,8 @@ target_compile_definitions(lm_test_support
 
 # end_to_end_test(NAME SOURCES... [USES libs...] LABELS labels... [LONG])
 function(end_to_end_test name)
-  lockmark_test(${name} ${ARGN} USES lm_test_support)
-  starts_lockmark(${name})
-  target_compile_definitions(${name} PRIVATE LOCKMARK_SOURCE="${PROJECT_SOURCE_DIR}")
+  lockmark_test(${name} ${ARGN} USES lm_test_support RUNS lockmark
+    DEFINES LOCKMARK_BINARY="$<TARGET_FILE:lockmark>" LOCKMARK_SOURCE="${PROJECT_SOURCE_DIR}")
 endfunction()
 
 add_executable(python_test support/python_test.cpp)

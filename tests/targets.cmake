@@ -21,6 +21,9 @@ add_custom_target(benchmarks)
 string(JOIN "|" lm_tier_labels unit smoke server threaded extended exhaustive simulation interop
   schema contention launchers versions)
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tests/typical_seconds.txt)
+file(STRINGS tests/typical_seconds.txt lm_typical_seconds REGEX "^[a-z]")
+
 function(compile_as_test name)
   target_compile_options(${name} PRIVATE -O0)
   share_headers(${name} test -O0 GTest::gmock)
@@ -49,9 +52,48 @@ function(register_test name)
     # The longest of these take over ten minutes beside other tests.
     set_tests_properties(${name} PROPERTIES TIMEOUT 2400)
   endif()
-  if(arg_LONG)
-    set_tests_properties(${name} PROPERTIES COST 1000)
+  if(";${lm_typical_seconds}" MATCHES ";${name} ([0-9]+)")
+    set_tests_properties(${name} PROPERTIES COST ${CMAKE_MATCH_1})
+  elseif(arg_LONG)
+    set_tests_properties(${name} PROPERTIES COST 200)
   endif()
+endfunction()
+
+# Sets `result` if these sources can share a program with other tests.
+function(can_share_program result)
+  set(${result} TRUE PARENT_SCOPE)
+  foreach(source IN LISTS ARGN)
+    file(STRINGS ${source} global_definitions REGEX "^int main\\(|operator new\\(")
+    # A test file from another folder may be compiled for several libraries.
+    if(global_definitions OR source MATCHES "^\\.\\./.*_test\\.cpp$")
+      set(${result} FALSE PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# merge_test(NAME SOURCES files... USES libraries...): adds the sources to the one program for the
+# unit tests of this top-level folder, and sets `command` to the command that runs only their cases.
+function(merge_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;USES")
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
+    OUTPUT_VARIABLE folder)
+  string(REGEX MATCH "^(harness|drivers)" group ${folder})
+  if(NOT group)
+    set(group other)
+  endif()
+  set(program ${group}_unit_tests)
+  if(NOT TARGET ${program})
+    add_executable(${program} ${PROJECT_SOURCE_DIR}/tests/support/merged_main.cpp)
+    target_link_libraries(${program} PRIVATE lm_flags GTest::gmock)
+    compile_as_test(${program})
+  endif()
+  target_link_libraries(${program} PRIVATE ${arg_USES})
+  target_sources(${program} PRIVATE ${arg_SOURCES})
+  add_custom_target(${name})
+  add_dependencies(${name} ${program})
+  list(TRANSFORM arg_SOURCES PREPEND ${folder}/)
+  set(command ${program} --gtest_output=xml:${PROJECT_BINARY_DIR}/results/${name}.xml
+    ${arg_SOURCES} PARENT_SCOPE)
 endfunction()
 
 # lockmark_test(NAME SOURCES files... LABELS labels... [USES libraries...] [DEFINES macros...]
@@ -61,6 +103,16 @@ endfunction()
 function(lockmark_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg
     "LONG" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
+  set(properties
+    SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK} LONG ${arg_LONG})
+  if(lm_merges AND unit IN_LIST arg_LABELS AND NOT (arg_DEFINES OR arg_RUNS OR arg_SHARDS))
+    can_share_program(can_share ${arg_SOURCES})
+    if(can_share)
+      merge_test(${name} SOURCES ${arg_SOURCES} USES ${arg_USES})
+      register_test(${name} COMMAND ${command} ${properties})
+      return()
+    endif()
+  endif()
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE lm_flags ${arg_USES} GTest::gmock_main)
   target_compile_definitions(${name} PRIVATE ${arg_DEFINES})
@@ -72,8 +124,6 @@ function(lockmark_test name)
   else()
     compile_as_test(${name})
   endif()
-  set(properties
-    SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK} LONG ${arg_LONG})
   if(NOT arg_SHARDS)
     register_test(${name} COMMAND ${name} ${properties})
     return()

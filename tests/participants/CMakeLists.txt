@@ -1,6 +1,6 @@
 end_to_end_test(participants_test
   SOURCES participants_test.cpp participants_broken_test.cpp participants_fixture.cpp
-  USES lm_cli LABELS unit LONG)
+  USES lm_cli LABELS unit LONG SHARDS 3)
 end_to_end_test(participants_server_test
   SOURCES participants_server_test.cpp participants_fixture.cpp
   USES lm_cli LABELS extended LONG)
