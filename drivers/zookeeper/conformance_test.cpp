@@ -128,6 +128,7 @@ int main(int argc, char** argv) {
       }
     }
   };
-  constexpr int at_once = 2;  // beside up to five JVMs
+  // An ensemble has up to five JVMs, which leave less CPU time.
+  const int at_once = std::string_view{LOCKMARK_TOPOLOGY} == "zookeeper" ? 4 : 2;
   return lockmark::conformance::run_tests(argc, argv, add_all, at_once);
 }

@@ -66,7 +66,7 @@ void add_variants(const subject& s);
 //
 // Only for cases that leave each other's names alone: not for those that count requests of the
 // whole server. REQUIRES: no threads yet, because it forks.
-int run_tests(int argc, char** argv, const std::function<void()>& add_all, int at_once = 3);
+int run_tests(int argc, char** argv, const std::function<void()>& add_all, int at_once = 4);
 
 // Runs one case immediately, for tests of the suite itself. Returns nothing if it has the expected
 // result. Throws std::logic_error if no such case applies.

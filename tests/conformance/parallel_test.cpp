@@ -121,7 +121,7 @@ TEST_F(parallel, runs_in_one_process_for_somebody_who_looks) {
 
 int main(int argc, char** argv) {
   if (std::getenv("SAMPLE") != nullptr) {
-    return lockmark::conformance::run_tests(argc, argv, lockmark::conformance::add_samples);
+    return lockmark::conformance::run_tests(argc, argv, lockmark::conformance::add_samples, 3);
   }
   testing::InitGoogleMock(&argc, argv);
   return RUN_ALL_TESTS();
