@@ -2,6 +2,7 @@
 # What quickstart and check have in common: the packages of Debian 12 and 13 that lockmark needs,
 # how they come onto a machine, and how it is built. Sourced; does nothing by itself. Removes no
 # package.
+. "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
 
 build_packages=(
   cmake ninja-build g++ pkg-config
@@ -86,7 +87,7 @@ update_package_lists() {
   "${sudo[@]}" apt-get -qq update
 }
 
-# install_packages NAME...: installs them, as root or by sudo. apt's output is shown if it fails.
+# install_packages NAME...: installs them, as root or by sudo. apt's log is kept if it fails.
 install_packages() {
   local sudo=() log
   if [ "$(id -u)" -ne 0 ]; then
@@ -96,14 +97,11 @@ install_packages() {
       return 1
     fi
     sudo=(sudo)
+    # Any password prompt must come before the progress line.
+    sudo true || return 1
   fi
-  log=$(mktemp)
-  if ! (install_without_services "$@") >"$log" 2>&1; then
-    cat "$log" >&2
-    rm -f "$log"
-    echo "apt-get could not install: $*" >&2
-    return 1
-  fi
+  log=$(mktemp --tmpdir lockmark-apt.XXXXXX)
+  run_logged "Installing packages" apt_meter "$log" install_without_services "$@" || return 1
   rm -f "$log"
 }
 
@@ -122,7 +120,7 @@ install_without_services() {
     "${sudo[@]}" chmod 755 "$policy" || return 1
   fi
   # MariaDB's packages conflict with MySQL's, which apt would otherwise remove without asking.
-  "${apt[@]}" install --yes --no-remove --no-install-recommends "$@" || return 1
+  "${apt[@]}" -o APT::Status-Fd=1 install --yes --no-remove --no-install-recommends "$@" || return 1
   # Nor at the next boot, where systemd is the one that boots. Only for what was installed just now.
   local service
   for service in redis-server etcd postgresql pgbouncer prometheus prometheus-pushgateway \
@@ -138,27 +136,6 @@ install_without_services() {
   done
 }
 
-# elapsed SINCE: the time since the value that bash's SECONDS had then, as 1m05s or 12s.
-elapsed() {
-  local took=$((SECONDS - $1))
-  if [ "$took" -ge 60 ]; then
-    printf '%dm%02ds' $((took / 60)) $((took % 60))
-  else
-    printf '%ds' "$took"
-  fi
-}
-
-# quietly LOG COMMAND...: runs it; its output goes to the file, and on to stdout only if it fails,
-# without Ninja's lines about what went well.
-quietly() {
-  local log=$1
-  shift
-  mkdir -p "$(dirname "$log")"
-  if "$@" >"$log" 2>&1 </dev/null; then return 0; fi
-  sed '/^\[[0-9]*\/[0-9]*\] /d' "$log"
-  return 1
-}
-
 # configure PRESET [OPTION...]: ccache is used where it is, but it cannot do without a home
 # directory.
 configure() {
@@ -170,9 +147,9 @@ configure() {
     -DLOCKMARK_UNITY=50 -DLOCKMARK_WERROR=OFF "$@"
 }
 
-# build PRESET [TARGET...]: without a target, everything.
+# build PRESET [TARGET...]: without a target, everything. $build_text names it in the progress line.
 build() {
-  local preset=$1
+  local preset=$1 log=build/logs/build-$1
   shift
   # These settings let ccache handle precompiled headers, and share objects between checkouts. The
   # locale is part of its key, so every caller must have the same one.
@@ -180,5 +157,8 @@ build() {
   local -x CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
   local command=(cmake --build --preset "$preset" --parallel "$(nproc)")
   if [ $# -gt 0 ]; then command+=(--target "$@"); fi
-  quietly "build/logs/build-$preset" "${command[@]}"
+  local -x NINJA_STATUS='[%f/%t] '
+  mkdir -p build/logs
+  plan_build "build/$preset" "$@" >"$log.plan"
+  run_logged "${build_text:-Building lockmark}" build_meter "$log" "${command[@]}"
 }

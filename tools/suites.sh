@@ -94,7 +94,9 @@ reject_warnings() {
 
 # build_suite PRESET LABELS [TARGET...]: fails if the build fails or there is nothing to run.
 build_suite() {
-  local preset=$1 labels=$2 start=$SECONDS names
+  local preset=$1 labels=$2 names
+  # shellcheck disable=SC2034  # read by build
+  local build_text="Building ${2//|/, } tests in build/$1"
   if ! configure_for "$preset"; then
     record_failure "cannot configure build/$preset"
     return 1
@@ -104,14 +106,12 @@ build_suite() {
     if [ -z "$area" ]; then record_failure "no test program has the label $labels"; fi
     return 1
   fi
-  echo "== building ${labels//|/, } tests in build/$preset"
   if is_shared "$preset"; then echo "== share: ${names[*]}"; fi
   if ! build "$preset" "${names[@]}" "${@:3}"; then
     record_failure "compilation failed in build/$preset"
     return 1
   fi
   reject_warnings "$preset"
-  echo "== built in $(elapsed "$start")"
 }
 
 # prebuild PRESET LABELS: builds silently. The later build_suite reports any error.
@@ -146,18 +146,46 @@ count_cases() {
   fi
 }
 
+# timed_ctest PRESET LABELS OPTION...: starts each line with its Unix time, for test_meter.
+timed_ctest() {
+  local line
+  ctest_for "$@" 2>&1 | while IFS= read -r line; do echo "$EPOCHSECONDS $line"; done
+}
+
+# test_meter LOG: reads $jobs of run_suite.
+test_meter() {
+  tools/test_progress.py "$1" "$jobs"
+}
+
+# show_failed_tests LOG: prints the result line and the output of each program that failed.
+show_failed_tests() {
+  cut -d ' ' -f 2- "$1" | awk '/^ *[0-9]+\/[0-9]+ Test +#/ { shown = !/ Passed +[0-9.]+ sec$/ }
+    /^ +Start +[0-9]+: |^[0-9]+% tests passed/ { shown = 0 }
+    shown && NF'
+  echo "Full log: $(realpath "$1")"
+}
+
 # run_suite PRESET LABELS JOBS: runs the programs that build_suite has built.
 run_suite() {
-  local preset=$1 labels=$2 jobs=$3 program names
+  local preset=$1 labels=$2 jobs=$3 start=$SECONDS failed_before=$failed program names selection
+  local text="Running ${labels//|/, } tests in build/$preset"
+  local log=build/logs/test-$preset-${labels%%|*}${LOCKMARK_VERSION:+-$LOCKMARK_VERSION}
   names=$(programs "$preset" "$labels")
+  selection=("$preset" "$labels" -R "^(${names//$'\n'/|})\$")
   rm -rf "build/$preset/results" "build/$preset/programs.xml"
+  ctest_for "${selection[@]}" --show-only=json-v1 >"$log.plan"
   GTEST_OUTPUT="xml:$PWD/build/$preset/results/" \
-    ctest_for "$preset" "$labels" -j "$jobs" --output-on-failure --no-label-summary \
-    -R "^(${names//$'\n'/|})\$" --output-junit "$PWD/build/$preset/programs.xml" 2>&1 |
-    tee "$scratch/ctest" | grep --line-buffered -vE '^$|^Internal ctest|^ +Start +[0-9]+:' || true
-  sed -nE "s|^ *[0-9]+/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec.*|\2 $preset \1|p" \
-    "$scratch/ctest" >>"$scratch/times"
+    with_progress "$text" test_meter "$log" timed_ctest "${selection[@]}" -j "$jobs" \
+    --output-on-failure --no-label-summary --output-junit "$PWD/build/$preset/programs.xml" || true
+  sed -nE "s|^[0-9 ]+/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec.*|\2 $preset \1|p" "$log" \
+    >>"$scratch/times"
   for program in $names; do count_cases "$preset" "$program"; done
+  if [ "$failed" -eq "$failed_before" ]; then
+    echo "$text: done in $(elapsed "$start")"
+  else
+    echo "$text: failed after $(elapsed "$start")"
+    show_failed_tests "$log"
+  fi
 }
 
 # suite PRESET LABELS JOBS [TARGET...]
@@ -174,9 +202,22 @@ in_background() {
   set +m
 }
 
-# join_background: waits for the job, prints its output and returns its status.
+# prebuild_meter: reads $prebuilt_preset of join_prebuild.
+prebuild_meter() {
+  build_meter "build/logs/build-$prebuilt_preset"
+}
+
+# join_prebuild PRESET: waits for a job that ends with prebuild.
+join_prebuild() {
+  local prebuilt_preset=$1
+  join_background "Building tests in build/$1" prebuild_meter
+}
+
+# join_background TEXT [METER]: waits for the job, prints its output and returns its status.
 join_background() {
   local status=0
+  with_progress "$1" "${2:-no_meter}" "$scratch/waiting" \
+    tail --pid="$background_job" --sleep-interval=0.2 --follow /dev/null
   wait "$background_job" || status=$?
   background_job=
   cat "$scratch/background"

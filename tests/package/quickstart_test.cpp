@@ -21,9 +21,9 @@ class quickstart : public testing::Test {
  protected:
   quickstart() {
     for (const char* file :
-         {"quickstart", "CMakeLists.txt", "deploy/shell.sh", "deploy/package/prerequisites",
-          "deploy/package/apt-versions", "deploy/package/dependencies.txt",
-          "deploy/package/dependencies.cmake"}) {
+         {"quickstart", "CMakeLists.txt", "deploy/shell.sh", "deploy/progress.sh",
+          "deploy/package/prerequisites", "deploy/package/apt-versions",
+          "deploy/package/dependencies.txt", "deploy/package/dependencies.cmake"}) {
       fs::create_directories((clone_ / file).parent_path());
       fs::copy(file, clone_ / file);
     }

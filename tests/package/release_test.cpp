@@ -18,9 +18,13 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::StartsWith;
 
-constexpr const char* files[] = {"release",         "CHANGELOG.md",
-                                 "CMakeLists.txt",  "deploy/shell.sh",
-                                 "docs/install.md", "deploy/package/action/action.yml"};
+constexpr const char* files[] = {"release",
+                                 "CHANGELOG.md",
+                                 "CMakeLists.txt",
+                                 "deploy/shell.sh",
+                                 "deploy/progress.sh",
+                                 "docs/install.md",
+                                 "deploy/package/action/action.yml"};
 
 class releasing : public testing::Test {
  protected:
