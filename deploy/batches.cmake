@@ -7,15 +7,22 @@
 
 # The memory that a compiler needs for the largest batch, with a margin for the rest of the system.
 set(lm_batch_memory_mib 3584)
+# With more cores than batches, separate libraries finish sooner, although they take more CPU time.
+set(lm_most_cores_for_merging 6)
 
 set(LOCKMARK_MERGE AUTO CACHE STRING
-  "Merge libraries into large unity batches: ON, OFF, or AUTO if there is enough memory")
+  "Merge libraries into large unity batches: ON, OFF, or AUTO to decide by memory and cores")
 set(lm_merges ${LOCKMARK_MERGE})
 if(LOCKMARK_UNITY LESS 2 OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
   set(lm_merges OFF)
-elseif(LOCKMARK_MERGE STREQUAL AUTO AND lm_memory_per_core_mib LESS lm_batch_memory_mib)
-  set(lm_merges OFF)
+elseif(LOCKMARK_MERGE STREQUAL AUTO)
+  set(lm_merges ON)
+  if(lm_memory_per_core_mib LESS lm_batch_memory_mib OR lm_cores GREATER lm_most_cores_for_merging)
+    set(lm_merges OFF)
+  endif()
 endif()
+# By default, Ninja runs more jobs than there are cores, and those might not fit into memory.
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS lm_large_batches=${lm_cores})
 
 # For each optimization level, the folders of each batch. The first match counts, and the remaining
 # folders form one more batch. If a batch outgrows lm_batch_memory_mib, split it here.
@@ -42,7 +49,8 @@ function(add_to_batch source library level)
   batch_name(batch ${library} ${level})
   if(NOT TARGET ${batch})
     add_library(${batch} STATIC)
-    set_target_properties(${batch} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+    set_target_properties(${batch} PROPERTIES
+      UNITY_BUILD_BATCH_SIZE 0 JOB_POOL_COMPILE lm_large_batches)
     target_compile_options(${batch} PRIVATE -${level})
     share_headers(${batch} library -${level})
     set_property(GLOBAL APPEND PROPERTY lm_batches_${level} ${batch})

@@ -71,8 +71,9 @@ function(can_share_program result)
   endforeach()
 endfunction()
 
-# merge_test(NAME SOURCES files... USES libraries...): adds the sources to the one program for the
-# unit tests of this top-level folder, and sets `command` to the command that runs only their cases.
+# merge_test(NAME SOURCES files... USES libraries...): adds the sources to one of the three
+# programs that have most unit tests, and sets `command` to the command that runs only their cases.
+# Like the libraries in deploy/batches.cmake, the tests then instantiate each template less often.
 function(merge_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;USES")
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
@@ -86,6 +87,7 @@ function(merge_test name)
     add_executable(${program} ${PROJECT_SOURCE_DIR}/tests/support/merged_main.cpp)
     target_link_libraries(${program} PRIVATE lm_flags GTest::gmock)
     compile_as_test(${program})
+    set_target_properties(${program} PROPERTIES JOB_POOL_COMPILE lm_large_batches)
   endif()
   target_link_libraries(${program} PRIVATE ${arg_USES})
   target_sources(${program} PRIVATE ${arg_SOURCES})

@@ -154,7 +154,7 @@ timed_ctest() {
 
 # test_meter LOG: reads $jobs of run_suite.
 test_meter() {
-  tools/test_progress.py "$1" "$jobs"
+  tools/ctest_progress.py "$1" "$jobs"
 }
 
 # show_failed_tests LOG: prints the result line and the output of each program that failed.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The progress meter for CTest: prints "DONE TOTAL REMARK", as deploy/progress.sh expects.
 
-Usage: test_progress.py LOG JOBS
+Usage: ctest_progress.py LOG JOBS
 
 Each line of LOG starts with its Unix time, and LOG.plan has CTest's JSON list of the tests.
 The longest tests start first, so counting tests would mislead. The time left is the time that the
