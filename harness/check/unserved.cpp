@@ -198,7 +198,8 @@ void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   set_running(own, false, std::max(own.started_ns, at_ns - blind_ns), 0);
 }
 
-void unserved_log::set_running(watch& w, bool runs, std::int64_t at_ns, std::int64_t requests) {
+inline void unserved_log::set_running(watch& w, bool runs, std::int64_t at_ns,
+                                      std::int64_t requests) {
   if (std::exchange(w.is_running, runs) == runs) return;
   if (!runs) {
     w.open.waited_ns += at_ns - w.started_ns;

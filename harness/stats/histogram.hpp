@@ -29,7 +29,8 @@ class histogram {
   // Adds `count` observations of `value_ns`. Outside 0..highest_ns the value is clamped and counted
   // in clamped_low() or clamped_high(). No allocation, no lock, no exception. `count` >= 0.
   void record(std::int64_t value_ns) { record(value_ns, 1); }
-  void record(std::int64_t value_ns, std::int64_t count) {
+  // Runs several times per attempt. In a large unity batch, g++ would not inline it by itself.
+  [[gnu::always_inline]] void record(std::int64_t value_ns, std::int64_t count) {
     if (static_cast<std::uint64_t>(value_ns) > static_cast<std::uint64_t>(highest_ns)) [[unlikely]]
       value_ns = clamp_and_count(value_ns, count);
     if (count == 0) [[unlikely]]
