@@ -19,7 +19,32 @@ duration seconds_of(std::int64_t ttl_s) {
   return std::chrono::seconds(std::clamp<std::int64_t>(ttl_s, 1, day_s));
 }
 
+struct single_renewal final : channel::talk {
+  explicit single_renewal(loop& l) : ended(l) {}
+
+  bool on_news(std::string_view message) override {
+    state = read_kept_alive(message);
+    ended.set();
+    return state.has_value();
+  }
+  void on_over(trouble /*why*/) override { ended.set(); }
+
+  std::optional<lease_state> state;
+  signal ended;
+};
+
 }  // namespace
+
+// The stream stays open until the reply arrives, because a gRPC proxy cancels a half-closed one.
+task<std::optional<lease_state>> renew_once(loop& l, channel& to, lease_id id,
+                                            time_point deadline) {
+  single_renewal renewal{l};
+  const std::int32_t stream = to.start_talk(keep_alive_path, keep_alive_request(id), renewal);
+  if (stream == 0) co_return std::nullopt;
+  co_await renewal.ended.wait_until(deadline);
+  to.end_talk(stream);
+  co_return renewal.state;
+}
 
 std::int64_t whole_seconds(duration asked) {
   return std::max<std::int64_t>(1, std::chrono::ceil<std::chrono::seconds>(asked).count());

@@ -86,4 +86,7 @@ class lease_keeper final : channel::talk {
   signal poked_;
 };
 
+// Renews a lease once. Returns nothing if the server gives no reply by the deadline.
+task<std::optional<lease_state>> renew_once(loop& l, channel& to, lease_id id, time_point deadline);
+
 }  // namespace lockmark::etcd

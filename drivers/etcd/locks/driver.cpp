@@ -9,6 +9,7 @@
 #include <iterator>
 #include <utility>
 
+#include "drivers/etcd/connection/leases.hpp"
 #include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/connection/required_call.hpp"
 #include "drivers/etcd/etcd.hpp"
@@ -200,9 +201,8 @@ class etcd_driver final : public driver {
   // Each member raises a TTL to its own minimum, but only the leader ends leases and renews them.
   static task<std::int64_t> ttl_at_leader(loop& l, channel& to, lease_state granted,
                                           time_point deadline) {
-    const answer said = co_await to.call(keep_alive_path, keep_alive_request(granted.id),
-                                         optional_deadline(l.now(), deadline));
-    const auto renewed = said.ok() ? read_kept_alive(said.body) : std::nullopt;
+    const auto renewed =
+        co_await renew_once(l, to, granted.id, optional_deadline(l.now(), deadline));
     co_return renewed && renewed->ttl_s > 0 ? renewed->ttl_s : granted.ttl_s;
   }
 
