@@ -19,6 +19,19 @@ constexpr std::size_t max_listing_bytes = 16 * frame_limit;
 
 constexpr duration srvr_within = std::chrono::seconds(1);
 
+constexpr duration wake_up_interval = std::chrono::seconds(1);
+
+// An ensemble of ZooKeeper 3.6 to 3.8.0 can leave a write unanswered until its server gets another
+// request (ZOOKEEPER-4537), and the client library sends no pings while it waits for a reply. This
+// sends a read at intervals until `finished` is set.
+task<void> keep_server_awake(loop& l, std::shared_ptr<handle> zk, signal& finished) {
+  while (true) {
+    const bool is_finished = co_await finished.wait_until(l.now() + wake_up_interval);
+    if (is_finished) break;
+    if (zk->connected()) co_await zk->exists(zk->root(), nullptr, l.now() + wake_up_interval);
+  }
+}
+
 // Why a server that replied to `srvr` in this way would refuse a session; empty if unknown.
 std::string diagnose(const word_answer& srvr) {
   constexpr char tls_alert = 21;
@@ -83,12 +96,15 @@ task<void> control_session::close(time_point deadline) {
 
 task<void> control_session::run_once(work what, time_point deadline) {
   std::exception_ptr failure;
+  signal finished{loop_};
   try {
     co_await connect(deadline);
+    tasks_.spawn(keep_server_awake(loop_, zk_, finished));
     co_await what();
   } catch (...) {
     failure = std::current_exception();
   }
+  finished.set();
   co_await close(time_point::max());
   if (failure) std::rethrow_exception(failure);
 }
