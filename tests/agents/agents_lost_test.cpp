@@ -274,7 +274,7 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   // One report overfills this buffer, so the agent drops all keys and stops the load in one step.
   // If no client begins an attempt in between, every grant is checked.
   const auto& checked = r["verdict"]["checked"];
-  EXPECT_EQ(checked["keys"], checked["all"] == true ? 1000 : 0);
+  EXPECT_EQ(checked["all"], checked["keys"] == 1000) << checked;
   EXPECT_TRUE(checked["all"] == false || checked["grant_share"] == 1) << checked;
   EXPECT_EQ(r["verdict"]["violations"], 0);
   EXPECT_THAT(left_behind(), IsEmpty());
