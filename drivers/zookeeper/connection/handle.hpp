@@ -152,6 +152,8 @@ class handle {
 
   // Bytes are the kernel's count for the TCP connections.
   traffic sent() const;
+  // The number of the latest request, or 0 if all requests have been answered.
+  std::uint64_t last_awaited_request() const { return asked_.empty() ? 0 : sent_.commands; }
 
  private:
   struct call;

@@ -19,16 +19,23 @@ constexpr std::size_t max_listing_bytes = 16 * frame_limit;
 
 constexpr duration srvr_within = std::chrono::seconds(1);
 
-constexpr duration wake_up_interval = std::chrono::seconds(1);
+constexpr duration stall_check_interval = std::chrono::milliseconds(500);
 
 // An ensemble of ZooKeeper 3.6 to 3.8.0 can leave a write unanswered until its server gets another
-// request (ZOOKEEPER-4537), and the client library sends no pings while it waits for a reply. This
-// sends a read at intervals until `finished` is set.
-task<void> keep_server_awake(loop& l, std::shared_ptr<handle> zk, signal& finished) {
-  while (true) {
-    const bool is_finished = co_await finished.wait_until(l.now() + wake_up_interval);
-    if (is_finished) break;
-    if (zk->connected()) co_await zk->exists(zk->root(), nullptr, l.now() + wake_up_interval);
+// request (ZOOKEEPER-4537), and the client library sends no pings while it waits for a reply. So
+// this sends one read whenever the session has only waited for a whole interval.
+task<void> wake_stalled_server(std::shared_ptr<handle> zk) {
+  std::uint64_t before = 0;
+  while (!zk->over()) {
+    co_await zk->pause(stall_check_interval);
+    const std::uint64_t awaited = zk->last_awaited_request();
+    const bool is_stalled = std::exchange(before, awaited) == awaited && awaited != 0;
+    if (!is_stalled || zk->over() || !zk->connected()) continue;
+    try {
+      co_await zk->exists(zk->root(), nullptr, time_point::max());
+    } catch (const no_server&) {
+      co_return;  // the stalled request reports the same error
+    }
   }
 }
 
@@ -78,7 +85,10 @@ task<void> control_session::check_reachable(time_point deadline) {
 task<bool> control_session::try_connect(time_point deadline) {
   // A session learns that it has expired only when it reconnects.
   if (zk_) co_await zk_->connected_by(deadline);
-  if (!zk_ || zk_->over()) zk_ = handle::open(loop_, tasks_, settings_);
+  if (!zk_ || zk_->over()) {
+    zk_ = handle::open(loop_, tasks_, settings_);
+    tasks_.spawn(wake_stalled_server(zk_));
+  }
   co_return co_await zk_->connected_by(deadline);
 }
 
@@ -96,15 +106,12 @@ task<void> control_session::close(time_point deadline) {
 
 task<void> control_session::run_once(work what, time_point deadline) {
   std::exception_ptr failure;
-  signal finished{loop_};
   try {
     co_await connect(deadline);
-    tasks_.spawn(keep_server_awake(loop_, zk_, finished));
     co_await what();
   } catch (...) {
     failure = std::current_exception();
   }
-  finished.set();
   co_await close(time_point::max());
   if (failure) std::rethrow_exception(failure);
 }
