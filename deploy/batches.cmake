@@ -12,6 +12,9 @@ set(lm_most_cores_for_merging 6)
 
 set(LOCKMARK_MERGE AUTO CACHE STRING
   "Merge libraries into large unity batches: ON, OFF, or AUTO to decide by memory and cores")
+if(NOT LOCKMARK_MERGE MATCHES "^(ON|OFF|AUTO)$")
+  message(FATAL_ERROR "LOCKMARK_MERGE is '${LOCKMARK_MERGE}'; expected ON, OFF or AUTO")
+endif()
 set(lm_merges ${LOCKMARK_MERGE})
 if(LOCKMARK_UNITY LESS 2 OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
   set(lm_merges OFF)

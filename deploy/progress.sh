@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Runs long commands with their output in a log, and shows their progress. Sourced by shell.sh.
 #
-# A meter is a function that takes the path of the log, and prints "DONE TOTAL [REMARK]": the work
-# that is finished and all of the work, as integers in any unit. If it cannot tell, it is silent.
+# A meter is a function that takes the path of the log, and prints "DONE TOTAL [REMARK]". DONE and
+# TOTAL are integers in a unit that is proportional to time. TOTAL is 0 if the meter cannot tell.
 
 # The seconds between two lines of progress, if the output is not a terminal.
 progress_log_interval=30
@@ -19,41 +19,35 @@ elapsed() {
   duration_text $((SECONDS - $1))
 }
 
-# time_left_text WORK SECONDS REMAINING AGE: WORK took SECONDS, and REMAINING was left AGE seconds
-# ago. Large steps finish rarely, so the estimate counts down between them, but only to a third.
+# time_left_text SECONDS
 time_left_text() {
-  local estimate=$(($2 * $3 / $1)) left
-  left=$((estimate - $4 > estimate / 3 ? estimate - $4 : estimate / 3))
-  if [ "$left" -gt 80 ]; then
-    echo "about $(((left + 30) / 60 > 2 ? (left + 30) / 60 : 2)) min left"
+  if [ "$1" -gt 80 ]; then
+    echo "about $((($1 + 30) / 60 > 2 ? ($1 + 30) / 60 : 2)) min left"
   else
-    echo "about $((left / 10 * 10 + 10)) s left"
+    echo "about $(($1 / 10 * 10 + 10)) s left"
   fi
 }
 
 # show_progress TEXT METER LOG: shows progress until its standard input is closed.
 show_progress() {
-  local start=$SECONDS changed=$SECONDS printed=$SECONDS first='' last='' percent=0 tick=5
-  local finished total remark line on_terminal=false
+  local start=$SECONDS printed=$SECONDS first='' percent=0 tick=5 on_terminal=false
+  local finished total remark line work
   if [ -t 1 ] && [ "${TERM:-dumb}" != dumb ]; then on_terminal=true tick=1; fi
   if [ "$tick" -gt "$progress_log_interval" ]; then tick=$progress_log_interval; fi
-  while true; do
+  while kill -0 $$ 2>/dev/null; do
     read -r finished total remark <<<"$("$2" "$3" 2>/dev/null </dev/null)"
-    line="$1: $(elapsed "$start") so far"
+    # Work that was finished before the start says nothing about the speed.
+    first=${first:-${finished:-0}}
+    line="$1: $(elapsed "$start")"
     if [ "${total:-0}" -gt 0 ]; then
-      if [ "$finished" != "$last" ]; then changed=$SECONDS last=$finished; fi
-      # Work that was finished before the start says nothing about the speed.
-      first=${first:-$((SECONDS - start > 1 ? 0 : finished))}
+      work=$((finished - first))
       percent=$((99 * finished / total > percent ? 99 * finished / total : percent))
-      line="$1: $percent%, "
-      if [ $((100 * (finished - first) / total)) -ge "$progress_min_percent" ]; then
-        line+=$(time_left_text $((finished - first)) $((changed - start)) $((total - finished)) \
-          $((SECONDS - changed)))
-      else
-        line+="$(elapsed "$start") so far"
+      line+=", $percent%"
+      if [ $((100 * work / total)) -ge "$progress_min_percent" ]; then
+        line+=", $(time_left_text $(((SECONDS - start) * (total - finished) / work)))"
       fi
-      line+=${remark:+ ($remark)}
     fi
+    line+=${remark:+ ($remark)}
     if $on_terminal; then
       # Line wrapping is off while it prints, so that a narrow terminal also shows one line.
       printf '\r\e[?7l%s\e[K\e[?7h' "$line"
@@ -114,13 +108,15 @@ no_meter() {
 apt_meter() {
   awk -F : '$1 == "dlstatus" { done = $3 }
     $1 == "pmstatus" { done = 100 + 2 * ($3 ~ /^[0-9.]+$/ ? $3 : $4) }
-    END { printf "%d 300\n", done }' "$1"
+    { remark = /^Waiting for cache lock/ ? " waiting for another package manager" : "" }
+    END { printf "%d 300%s\n", done, remark }' "$1"
 }
 
 # plan_build FOLDER [TARGET...]: prints the steps that Ninja will take, each after its weight.
 #
 # Counting steps would mislead, because a few unity batches take most of the time. A batch weighs
-# the kilobytes of its sources, doubled for full optimization. The other weights are typical.
+# the kilobytes of its sources, or more if it is fully optimized or has GoogleTest's macros. The
+# other weights are typical values in the same unit.
 plan_build() {
   local action file weight size
   # Under its own name, the manifest would make a dry run stop at "Re-running CMake".
@@ -132,7 +128,10 @@ plan_build() {
         file=$1/${action##* }
         size=$(sed -n 's/^#include "\(.*\)"$/\1/p' "${file%.o}" | xargs -r -d '\n' cat | wc -c)
         weight=$((20 + size / 1024))
-        if [[ $action == *_O2.dir/* ]]; then weight=$((2 * weight)); fi
+        case "$action" in
+          *_O2.dir/*) weight=$((2 * weight)) ;;
+          *_test.dir/* | *_tests.dir/*) weight=$((5 * weight / 2)) ;;
+        esac
         ;;
       *.pb.cc.o) weight=100 ;;
       *) weight=2 ;;
@@ -141,10 +140,22 @@ plan_build() {
   done 2>/dev/null
 }
 
-# The meter for Ninja. LOG.plan has the output of plan_build.
+# The meter for Ninja, in seconds. LOG ends in "build-PRESET", and LOG.plan is from plan_build.
+# The durations of the finished steps give the seconds per weight, and so the total time.
+# Unlike the share of finished steps, this also moves while the large batches compile.
 build_meter() {
-  awk '{ first = $1; $1 = "" }
-    FILENAME == ARGV[1] { weight[$0] += first; total += first; next }
-    { done += weight[$0]; weight[$0] = 0 }
-    END { printf "%d %d\n", done, total }' "$1.plan" "$1"
+  awk -v jobs="$(nproc)" -v done=$((EPOCHSECONDS - $(date -r "$1.plan" +%s))) '
+    FILENAME == ARGV[1] {
+      weight[$NF] = $1; all += $1
+      if ($1 > largest) largest = $1
+      next
+    }
+    FILENAME == ARGV[2] { took[$4] = ($2 - $1) / 1000; next }
+    /^\[/ && ($NF in weight) && ($NF in took) { finished += weight[$NF]; seconds += took[$NF] }
+    END {
+      # Small steps say little about the speed of the large ones.
+      if (100 * finished < all || finished == 0) { print done, 0; exit }
+      total = seconds / finished * (all / jobs > largest ? all / jobs : largest)
+      printf "%d %d\n", done, (total > done ? total : 0)
+    }' "$1.plan" "build/${1##*/build-}/.ninja_log" "$1"
 }

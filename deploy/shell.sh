@@ -144,7 +144,7 @@ configure() {
   if [ -n "${HOME:-}" ] && command -v ccache >/dev/null; then launcher+=';ccache'; fi
   quietly "build/logs/configure-$preset" cmake --preset "$preset" \
     "-DCMAKE_C_COMPILER_LAUNCHER=$launcher" "-DCMAKE_CXX_COMPILER_LAUNCHER=$launcher" \
-    -DLOCKMARK_UNITY=50 -DLOCKMARK_WERROR=OFF "$@"
+    -DLOCKMARK_UNITY=50 -DLOCKMARK_WERROR=OFF "-DLOCKMARK_MERGE=${LOCKMARK_MERGE:-AUTO}" "$@"
 }
 
 # build PRESET [TARGET...]: without a target, everything. $build_text names it in the progress line.
@@ -160,5 +160,11 @@ build() {
   local -x NINJA_STATUS='[%f/%t] '
   mkdir -p build/logs
   plan_build "build/$preset" "$@" >"$log.plan"
-  run_logged "${build_text:-Building lockmark}" build_meter "$log" "${command[@]}"
+  if run_logged "${build_text:-Building lockmark}" build_meter "$log" "${command[@]}"; then
+    return 0
+  fi
+  if grep -q 'Killed signal terminated program' "$log"; then
+    echo "The compiler may have run out of memory. To need less, set LOCKMARK_MERGE=OFF."
+  fi
+  return 1
 }

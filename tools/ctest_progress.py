@@ -49,21 +49,26 @@ def progress(plan: dict[str, PlannedTest], jobs: int, log: str, now: float) -> s
     scale = (PRIOR_SECONDS + sum(took.values())) / (PRIOR_SECONDS + typical)
 
     alone = shared = longest = 0.0
+    overdue = []
     for name, test in plan.items():
         if name in took:
             continue
         running = now - started.get(name, now)
         left = max(scale * test.seconds - running, OVERDUE_SHARE * running)
+        if running > scale * test.seconds:
+            overdue.append(name)
         if test.slots == jobs:
             alone += left
         else:
             shared += left * test.slots / jobs
             longest = max(longest, left)
 
-    remark = f"{len(took)} of {len(plan)} programs"
+    remark = f"{len(took)} of {len(plan)}"
     if failed := [name for name, outcome, _ in results if outcome.strip() != "Passed"]:
         remark += f"; failed: {', '.join(failed)}"
     done = now - min(started.values(), default=now)
+    if overdue and len(overdue) + len(took) == len(plan):
+        return f"{done:.0f} 0 {remark}; waiting for {', '.join(overdue)}"
     return f"{done:.0f} {done + alone + max(shared, longest):.0f} {remark}"
 
 

@@ -4,6 +4,7 @@ import os
 import pty
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -51,7 +52,7 @@ class Lines(InFolder):
         process = self.start(self.HALF_DONE)
         line = next(line for line in process.stdout if "50%" in line)
         (self.path / "resume").write_text("")
-        self.assertRegex(line, r"^Working: 50%, about \d+ (s|min) left \(a remark\)\n$")
+        self.assertRegex(line, r"^Working: \w+, 50%, about \d+ (s|min) left \(a remark\)\n$")
         self.assertRegex(process.stdout.readlines()[-1], r"^Working: done in \w+\n$")
 
     def test_a_terminal_gets_one_line(self):
@@ -68,10 +69,12 @@ class Lines(InFolder):
         self.assertEqual(shown.count(b"\n"), 1)
         self.assertRegex(shown, rb"\r\x1b\[KWorking: done in \w+\r\n$")
 
-    def test_the_time_left_counts_down_between_steps_but_never_to_zero(self):
-        for age, text in ((0, "5 min"), (120, "3 min"), (900, "2 min")):
-            self.assertEqual(self.output(f"time_left_text 10 100 30 {age}"), f"about {text} left\n")
-        self.assertEqual(self.output("time_left_text 10 100 1 60"), "about 10 s left\n")
+    def test_no_time_left_is_shown_if_the_meter_cannot_tell(self):
+        process = self.start(self.HALF_DONE.replace("echo 50 99", "echo 50 0"))
+        line = next(line for line in process.stdout if "a remark" in line)
+        (self.path / "resume").write_text("")
+        self.assertRegex(line, r"^Working: \w+ \(a remark\)\n$")
+        process.communicate()
 
     def test_apt_reports_downloads_and_then_packages(self):
         for text, done in (("Reading package lists...\n", 0), ("dlstatus:1:50.5:Retrieving\n", 50),
@@ -79,6 +82,8 @@ class Lines(InFolder):
                            ("pmstatus:libc6:amd64:75.0:Configuring libc6:amd64\n", 250)):
             (self.path / "log").write_text(text)
             self.assertEqual(self.output("apt_meter log"), f"{done} 300\n")
+        (self.path / "log").write_text("Waiting for cache lock: it is held by process 1\n")
+        self.assertIn("another package manager", self.output("apt_meter log"))
 
     def test_a_failure_without_an_error_message_shows_the_end_of_the_log(self):
         text = self.output("f() { seq 100; return 7; }; run_logged Counting no_meter log f", 1)
@@ -94,20 +99,21 @@ class Builds(InFolder):
             (self.path / f"{name}.cpp").write_text(text)
         self.output("cmake --preset a")
 
-    def share_after(self, batch):
-        log = self.path / "build/logs/build-a"
-        [line] = [line for line in Path(f"{log}.plan").read_text().splitlines() if batch in line]
-        log.write_text(f"[1/3] {line.partition(' ')[2]}\n")
-        done, total = self.output(f"build_meter {log}").split()
-        return int(done) / int(total)
-
-    def test_a_batch_counts_by_its_size(self):
+    def test_a_small_batch_predicts_the_time_of_a_large_one_that_is_running(self):
         self.configure(large="// a comment\n" * 100_000, small="int n;\n")
         self.output("build a")
-        done, total = self.output("build_meter build/logs/build-a").split()
-        self.assertEqual(done, total)
-        self.assertGreater(self.share_after("unity_0"), 0.9)
-        self.assertLess(self.share_after("unity_1"), 0.1)
+        log = self.path / "build/logs/build-a"
+        plan = Path(f"{log}.plan")
+        [small] = [line.split()[-1] for line in plan.read_text().splitlines() if "unity_1" in line]
+        log.write_text(f"[1/3] Building CXX object {small}\n")
+        (self.path / "build/a/.ninja_log").write_text(f"0\t200000\t0\t{small}\t0\n")
+        started = time.time() - 1000
+        os.utime(plan, (started, started))
+        done, total = map(int, self.output(f"build_meter {log}").split())
+        self.assertGreaterEqual(done, 1000)
+        # The weights are 20, and 20 plus 1,269 kilobytes.
+        self.assertEqual(total, 200 * 1289 // 20 if len(os.sched_getaffinity(0)) > 1
+                         else 200 * 1311 // 20)
 
     def test_a_failure_shows_the_first_error_and_the_log(self):
         self.configure(broken="".join(f"int n{n} = missing{n};\n" for n in range(50)))
@@ -134,7 +140,7 @@ class Tests(InFolder):
         return ctest_progress.progress(ctest_progress.read_plan(json.dumps(plan), 2), 2, log, now)
 
     def test_the_longest_test_decides_the_time_left(self):
-        self.assertEqual(self.progress(1020), "20 100 1 of 3 programs; failed: short_test")
+        self.assertEqual(self.progress(1020), "20 100 1 of 3; failed: short_test")
 
     def test_a_serial_test_adds_its_whole_time(self):
         self.assertRegex(self.progress(1020, COST=50, RUN_SERIAL=True), "^20 150 ")
@@ -142,6 +148,10 @@ class Tests(InFolder):
     def test_a_slow_machine_or_an_overdue_test_extends_the_estimate(self):
         self.assertRegex(self.progress(1080, self.LOG.replace("10.00", "80.00")), "^80 200 ")
         self.assertRegex(self.progress(1200), "^200 220 ")
+
+    def test_there_is_no_estimate_if_only_overdue_tests_remain(self):
+        self.assertRegex(self.progress(1200, self.LOG + "1010       Start  3: last_test\n"),
+                         "^200 0 .*; waiting for long_test, last_test$")
 
     def test_only_the_output_of_failed_programs_is_shown(self):
         (self.path / "log").write_text(self.LOG + "1010       Start  3: last_test\n"

@@ -96,7 +96,7 @@ reject_warnings() {
 build_suite() {
   local preset=$1 labels=$2 names
   # shellcheck disable=SC2034  # read by build
-  local build_text="Building ${2//|/, } tests in build/$1"
+  local build_text="Building ${area:-${2%%|*}} tests ($1)"
   if ! configure_for "$preset"; then
     record_failure "cannot configure build/$preset"
     return 1
@@ -108,7 +108,7 @@ build_suite() {
   fi
   if is_shared "$preset"; then echo "== share: ${names[*]}"; fi
   if ! build "$preset" "${names[@]}" "${@:3}"; then
-    record_failure "compilation failed in build/$preset"
+    record_failure "the build failed in build/$preset"
     return 1
   fi
   reject_warnings "$preset"
@@ -168,7 +168,7 @@ show_failed_tests() {
 # run_suite PRESET LABELS JOBS: runs the programs that build_suite has built.
 run_suite() {
   local preset=$1 labels=$2 jobs=$3 start=$SECONDS failed_before=$failed program names selection
-  local text="Running ${labels//|/, } tests in build/$preset"
+  local text="Running ${area:-${labels%%|*}} tests ($preset)"
   local log=build/logs/test-$preset-${labels%%|*}${LOCKMARK_VERSION:+-$LOCKMARK_VERSION}
   names=$(programs "$preset" "$labels")
   selection=("$preset" "$labels" -R "^(${names//$'\n'/|})\$")
@@ -210,7 +210,7 @@ prebuild_meter() {
 # join_prebuild PRESET: waits for a job that ends with prebuild.
 join_prebuild() {
   local prebuilt_preset=$1
-  join_background "Building tests in build/$1" prebuild_meter
+  join_background "Building more tests ($1)" prebuild_meter
 }
 
 # join_background TEXT [METER]: waits for the job, prints its output and returns its status.
