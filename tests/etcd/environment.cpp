@@ -46,7 +46,7 @@ void etcd_environment::start_grpc_proxy() {
     return words{etcd_program_,
                  "grpc-proxy",
                  "start",
-                 fmt::format("--endpoints=127.0.0.1:{}", member_ports_.front()),
+                 fmt::format("--endpoints=127.0.0.1:{}", fmt::join(member_ports_, ",127.0.0.1:")),
                  fmt::format("--listen-addr=127.0.0.1:{}", port),
                  fmt::format("--advertise-client-url=127.0.0.1:{}", port),
                  "--data-dir=" + (dir_ / "proxy").string()};

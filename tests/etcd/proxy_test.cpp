@@ -20,6 +20,13 @@ TEST_F(etcd_proxy, every_lock_works_behind_the_grpc_proxy) {
   EXPECT_THAT(doctor_details("warning"), testing::HasSubstr("grpc-proxy"));
 }
 
+TEST_F(etcd_proxy, the_counts_of_one_member_are_not_reported_for_a_cluster) {
+  start({}, "etcd-3");
+  start_grpc_proxy();
+  const json result = expect_success("etcd/mutex", {"load.clients=2"});
+  EXPECT_EQ(result.at("cost_per_acquire").at("server_commands_per_grant"), nullptr);
+}
+
 TEST_F(etcd_proxy, an_idle_connection_that_was_closed_is_replaced) {
   start();
   start_haproxy("timeout client 1s\n  timeout server 1s", false);

@@ -84,6 +84,7 @@ class etcd_driver final : public driver {
     co_await monitor.refresh(l.now() + (deadline - l.now()) / 2);
     co_await monitor.close();
     const auto members = monitor.endpoints();
+    is_proxied_ = std::ranges::any_of(members, &member_report::is_grpc_proxy);
     std::vector<finding> found_here = judge_members(where_->name(), members);
     note(&found_here,
          judge_descriptors(descriptor_limit(), descriptors_in_use(), connections(load) + 1));
@@ -174,6 +175,8 @@ class etcd_driver final : public driver {
   task<void> look_for_balancer(loop& l, config::host_port address, std::string_view first_page,
                                time_point deadline) {
     if (!has_peers(first_page)) co_return;
+    // A grpc-proxy may spread the calls over all members, but shows the metrics of only one.
+    if (is_proxied_) is_balanced_ = true;
     for (int n = 0; n < balancer_readings && !is_balanced_ && l.now() < deadline; ++n) {
       const metrics_page page = co_await metrics_of(l, address, deadline);
       is_balanced_ = !page.text.empty() && member_id(page.text) != member_id(first_page);
@@ -273,6 +276,7 @@ class etcd_driver final : public driver {
   const std::string run_;  // "<prefix>lockmark/<run>/"
   const key_space keys_;
   bool has_counted_ = false;
+  bool is_proxied_ = false;
   bool is_balanced_ = false;  // an address leads to several members
   std::atomic<bool> prepare_called_ = false;
   std::atomic<bool> prepared_ = false;
