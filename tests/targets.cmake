@@ -48,7 +48,7 @@ function(register_test name)
   # The timeout only ends hangs: it is several times the longest test on a busy machine.
   set_tests_properties(${name} PROPERTIES
     LABELS "${arg_LABELS}" RESOURCE_LOCK "${arg_RESOURCE_LOCK}" TIMEOUT 900)
-  if(";${arg_LABELS};" MATCHES ";(interop|extended|simulation);")
+  if(";${arg_LABELS};" MATCHES ";(interop|extended|simulation|contention);")
     # The longest of these take over ten minutes beside other tests.
     set_tests_properties(${name} PROPERTIES TIMEOUT 2400)
   endif()
