@@ -551,5 +551,19 @@ class Examples(InFolder):
         self.assert_passes_basic_cases("MyLock.java", "postgres")
 
 
+class ConcurrentSuite(unittest.TestSuite):
+    def run(self, result):
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda test: test(result), self))
+        return result
+
+
+class Loader(unittest.TestLoader):
+    def loadTestsFromTestCase(self, tests):
+        suite = super().loadTestsFromTestCase(tests)
+        # These audit only a few cases each, and spend most of their time waiting for leases.
+        return ConcurrentSuite(suite) if tests in (Calibration, Outputs) else suite
+
+
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(testLoader=Loader())
