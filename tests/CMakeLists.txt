@@ -6,7 +6,7 @@ starts_lockmark(lm_test_support)
 target_compile_definitions(lm_test_support
   PRIVATE HOST_NOISE_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/support/host_noise.py")
 
-# end_to_end_test(NAME SOURCES... [USES libs...] LABELS labels... [LONG])
+# end_to_end_test(NAME SOURCES... [USES libs...] LABELS labels...)
 function(end_to_end_test name)
   lockmark_test(${name} ${ARGN} USES lm_test_support RUNS lockmark
     DEFINES LOCKMARK_BINARY="$<TARGET_FILE:lockmark>" LOCKMARK_SOURCE="${PROJECT_SOURCE_DIR}")
@@ -16,18 +16,18 @@ add_executable(python_test support/python_test.cpp)
 target_link_libraries(python_test PRIVATE lm_test_support)
 compile_as_test(python_test)
 
-# script_test(NAME SCRIPT [arguments...] LABELS labels... [LONG]): runs a Python script.
+# script_test(NAME SCRIPT [arguments...] LABELS labels...): runs a Python script.
 function(script_test name script)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "LONG" "" "LABELS")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "LABELS")
   cmake_path(ABSOLUTE_PATH script NORMALIZE)
   add_custom_target(${name})
   add_dependencies(${name} python_test lockmark)
-  register_test(${name} SOURCES ${script} CMakeLists.txt LABELS ${arg_LABELS} LONG ${arg_LONG}
+  register_test(${name} SOURCES ${script} CMakeLists.txt LABELS ${arg_LABELS}
     COMMAND python_test --gtest_output=xml:${PROJECT_BINARY_DIR}/results/${name}.xml
       ${script} ${arg_UNPARSED_ARGUMENTS})
 endfunction()
 
-# python_test(NAME SCRIPT [classes...] LABELS labels... [LONG]): the same for a unittest script
+# python_test(NAME SCRIPT [classes...] LABELS labels...): the same for a unittest script
 # whose first argument is the path of lockmark.
 function(python_test name script)
   script_test(${name} ${script} $<TARGET_FILE:lockmark> ${ARGN})

@@ -29,10 +29,9 @@ function(compile_as_test name)
   share_headers(${name} test -O0 GTest::gmock)
 endfunction()
 
-# register_test(NAME COMMAND words... SOURCES files... LABELS labels... [RESOURCE_LOCK name]
-#               LONG boolean)
+# register_test(NAME COMMAND words... SOURCES files... LABELS labels... [RESOURCE_LOCK name])
 function(register_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LONG;RESOURCE_LOCK" "COMMAND;SOURCES;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RESOURCE_LOCK" "COMMAND;SOURCES;LABELS")
   if(NOT ";${arg_LABELS};" MATCHES ";(${lm_tier_labels});")
     message(FATAL_ERROR "./check would never run ${name}. Add a label: ${lm_tier_labels}")
   endif()
@@ -54,8 +53,6 @@ function(register_test name)
   endif()
   if(";${lm_typical_seconds}" MATCHES ";${name} ([0-9]+)")
     set_tests_properties(${name} PROPERTIES COST ${CMAKE_MATCH_1})
-  elseif(arg_LONG)
-    set_tests_properties(${name} PROPERTIES COST 200)
   endif()
 endfunction()
 
@@ -99,14 +96,12 @@ function(merge_test name)
 endfunction()
 
 # lockmark_test(NAME SOURCES files... LABELS labels... [USES libraries...] [DEFINES macros...]
-#               [RUNS programs...] [RESOURCE_LOCK name] [LONG] [SHARDS count])
-# Declares a test program. RUNS names programs that must be built first. LONG schedules it early.
+#               [RUNS programs...] [RESOURCE_LOCK name] [SHARDS count])
+# Declares a test program. RUNS names programs that must be built first.
 # SHARDS divides its cases among several tests, such as NAME_1_test, each with its own time limit.
 function(lockmark_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg
-    "LONG" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
-  set(properties
-    SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK} LONG ${arg_LONG})
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
+  set(properties SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK})
   if(lm_merges AND unit IN_LIST arg_LABELS AND NOT (arg_DEFINES OR arg_RUNS OR arg_SHARDS))
     can_share_program(can_share ${arg_SOURCES})
     if(can_share)

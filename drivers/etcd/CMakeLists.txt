@@ -62,7 +62,7 @@ foreach(topology IN ITEMS etcd etcd-3 etcd-5 etcd-tls)
     list(APPEND labels versions_etcd)
   endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_etcd lm_local lm_conformance LABELS ${labels} LONG
+    USES lm_etcd lm_local lm_conformance LABELS ${labels}
     DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 

@@ -32,7 +32,7 @@ lockmark_test(exec_fingerprint_test SOURCES sources/adapter_dependencies_test.cp
     sources/fingerprint_test.cpp
   USES lm_fingerprint LABELS unit)
 lockmark_test(exec_fingerprint_languages_test SOURCES sources/fingerprint_languages_test.cpp
-  USES lm_fingerprint LABELS interop LONG)
+  USES lm_fingerprint LABELS interop)
 # A lock client that breaks the protocol in the way that it is told.
 add_executable(odd_adapter EXCLUDE_FROM_ALL testing/odd_adapter.cpp)
 target_link_libraries(odd_adapter PRIVATE lm_time nlohmann_json::nlohmann_json Threads::Threads)
@@ -43,7 +43,7 @@ lockmark_test(exec_conformance_test SOURCES conformance_test.cpp
   USES lm_exec lm_exec_readme lm_local lm_conformance LABELS server)
 lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_test.cpp
   USES lm_exec lm_exec_readme lm_backends lm_local lm_conformance
-  LABELS interop LONG)
+  LABELS interop)
 if(LOCKMARK_BUILD_TESTS)
   # It starts many JVMs at once, which can starve the agents and servers of other tests.
   set_tests_properties(exec_interop_test PROPERTIES RUN_SERIAL TRUE)

@@ -64,7 +64,7 @@ foreach(topology IN ITEMS mysql mysql-replicated mysql-galera)
 endforeach()
 # The topologies above run MariaDB. This one is MySQL itself.
 lockmark_test(oracle_mysql_conformance_test SOURCES conformance_test.cpp
-  USES lm_mysql lm_local lm_conformance LABELS server LONG
+  USES lm_mysql lm_local lm_conformance LABELS server
   DEFINES LOCKMARK_TOPOLOGY="mysql@9.6" RESOURCE_LOCK mysql_conformance)
 
 lockmark_fuzz(answer_fuzz SOURCES connection/answer_fuzz.cpp connection/answer.cpp

@@ -45,7 +45,7 @@ foreach(topology IN ITEMS zookeeper zookeeper-3 zookeeper-5)
     list(APPEND labels versions_zookeeper)
   endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_zookeeper lm_local lm_conformance LABELS ${labels} LONG
+    USES lm_zookeeper lm_local lm_conformance LABELS ${labels}
     DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 lockmark_fuzz(paths_fuzz SOURCES connection/paths_fuzz.cpp connection/paths.cpp USES fmt::fmt)

@@ -9,7 +9,7 @@ lockmark_test(run_test
     broken_driver_test.cpp descriptors_test.cpp driver_says_test.cpp freezes_test.cpp
     history_test.cpp live_test.cpp opening_test.cpp overload_test.cpp pause_test.cpp
     run_faults_test.cpp run_test.cpp safety_test.cpp workloads_test.cpp
-  USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit LONG)
+  USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit)
 lockmark_test(verdicts_test SOURCES verdicts_test.cpp cluster_events_test.cpp
   USES lm_participants lm_workloads lm_memory LABELS unit)
 lockmark_test(lock_probe_test SOURCES lock_probe_test.cpp

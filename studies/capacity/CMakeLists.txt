@@ -28,5 +28,5 @@ lockmark_test(capacity_test
     search/floor_estimate_test.cpp search/objective_test.cpp search/rate_search_test.cpp
   USES lm_capacity lm_metrics_testing LABELS unit)
 lockmark_test(capacity_simulation_test
-  SOURCES search/rate_search_simulation_test.cpp USES lm_capacity LABELS simulation LONG SHARDS 4)
+  SOURCES search/rate_search_simulation_test.cpp USES lm_capacity LABELS simulation SHARDS 4)
 lockmark_fuzz(capacity_fuzz SOURCES report/capacity_fuzz.cpp FUZZES lm_capacity LONGEST 2048)

@@ -23,7 +23,7 @@ lockmark_test(gate_test
     decision/metric_names_test.cpp report/outcome_test.cpp report/prometheus_test.cpp
   USES lm_gate lm_metrics_testing lm_sample_result LABELS unit)
 lockmark_test(gate_simulation_test
-  SOURCES decision/session_simulation_test.cpp USES lm_gate LABELS simulation LONG SHARDS 4)
+  SOURCES decision/session_simulation_test.cpp USES lm_gate LABELS simulation SHARDS 4)
 lockmark_fuzz(history_fuzz SOURCES report/history_fuzz.cpp
   FUZZES lm_gate LONGEST 512)
 lockmark_fuzz(outcome_fuzz SOURCES report/outcome_fuzz.cpp USES lm_gate LONGEST 2048)

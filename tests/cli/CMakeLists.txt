@@ -1,8 +1,8 @@
-end_to_end_test(cli_test SOURCES cli_test.cpp LABELS server LONG SHARDS 2)
+end_to_end_test(cli_test SOURCES cli_test.cpp LABELS server SHARDS 2)
 end_to_end_test(cli_usage_test
-  SOURCES cli_failover_test.cpp cli_secrets_test.cpp cli_usage_test.cpp LABELS server LONG)
+  SOURCES cli_failover_test.cpp cli_secrets_test.cpp cli_usage_test.cpp LABELS server)
 end_to_end_test(cli_hostile_test SOURCES cli_hostile_test.cpp USES lm_redis LABELS server)
-end_to_end_test(secrets_cli_test SOURCES cli_leaks_test.cpp LABELS extended LONG)
+end_to_end_test(secrets_cli_test SOURCES cli_leaks_test.cpp LABELS extended)
 # Checks the output with the programs that read it: tmux, shells, man and xmllint.
 end_to_end_test(cli_outputs_test
   SOURCES cli_completion_test.cpp cli_outputs_test.cpp cli_terminal_test.cpp

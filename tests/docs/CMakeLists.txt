@@ -3,4 +3,4 @@ end_to_end_test(docs_test SOURCES docs_test.cpp markdown_test.cpp
   USES lm_docs_markdown LABELS server)
 end_to_end_test(docs_examples_test
   SOURCES docs_examples_test.cpp
-  USES lm_docs_markdown lm_exec_readme lm_metrics_testing LABELS extended LONG)
+  USES lm_docs_markdown lm_exec_readme lm_metrics_testing LABELS extended)

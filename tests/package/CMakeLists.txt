@@ -8,7 +8,7 @@ end_to_end_test(package_test
 target_compile_definitions(package_test PRIVATE LOCKMARK_BUILD="${PROJECT_BINARY_DIR}"
   LOCKMARK_CMAKE="${CMAKE_COMMAND}" LOCKMARK_PROBE="$<TARGET_FILE:runtime_probe>")
 
-end_to_end_test(pip_install_test SOURCES pip_install_test.cpp LABELS exhaustive LONG)
+end_to_end_test(pip_install_test SOURCES pip_install_test.cpp LABELS exhaustive)
 # It compiles the whole program on all cores, which starves the servers of other tests.
 set_tests_properties(pip_install_test PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)
 script_test(action_test action_test.py LABELS server)
