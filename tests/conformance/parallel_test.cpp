@@ -52,6 +52,8 @@ class parallel : public testing::Test {
 
   // Runs the samples; records the output and the exit status.
   void run(const std::string& what, const std::string& argument = "") {
+    // With a filter, such as that of ./check --arm64, the samples would run in one process.
+    unsetenv("GTEST_FILTER");
     const auto me = std::filesystem::read_symlink("/proc/self/exe").string();
     const auto line = fmt::format("SAMPLE='{}' GTEST_BRIEF=0 GTEST_OUTPUT=xml:{}/ '{}' {} 2>&1",
                                   what, results.string(), me, argument);
