@@ -100,7 +100,8 @@ endfunction()
 # Declares a test program. RUNS names programs that must be built first.
 # SHARDS divides its cases among several tests, such as NAME_1_test, each with its own time limit.
 function(lockmark_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg
+    "" "RESOURCE_LOCK;SHARDS" "SOURCES;USES;LABELS;DEFINES;RUNS")
   set(properties SOURCES ${arg_SOURCES} LABELS ${arg_LABELS} RESOURCE_LOCK ${arg_RESOURCE_LOCK})
   if(lm_merges AND unit IN_LIST arg_LABELS AND NOT (arg_DEFINES OR arg_RUNS OR arg_SHARDS))
     can_share_program(can_share ${arg_SOURCES})

@@ -467,13 +467,13 @@ class ClientOption(InFolder):
         self.assertRegex(done.stderr, r"skipped for .*flawed_lock.py: killed_half_way: depends on")
 
 
-def finished_shares(terminal):
-    """Yield the share of finished cases from each progress line, until the audit has exited."""
+def finished_cases(terminal):
+    """Yield the finished and total cases from each progress line, until the audit has exited."""
     # Reading a terminal fails once its other end is closed.
     with contextlib.suppress(OSError), open(terminal, newline="\r") as lines:
         for line in lines:
             if found := re.search(r"(\d+) of (\d+) cases", line):
-                yield int(found[1]) / int(found[2])
+                yield int(found[1]), int(found[2])
 
 
 def stall_until(process, is_enough):
@@ -496,8 +496,10 @@ class Backends(InFolder):
                 self.assertEqual(cases["acquire.kill.1"]["result"], "PASS")
 
     def test_stalls_never_cause_a_failure(self):
-        # The stalls last from the first finished case until half are finished. The audit repeats
-        # stalled cases after all others, so it can still reach a verdict.
+        # The audit repeats stalled cases at the end of their phase, so it reaches a verdict only if
+        # the stalls end before that. The leak cases have the first phase to themselves. The stalls
+        # therefore last from the first finished case after them until half of all are finished.
+        leak_cases = len(re.findall(r"(?m)^ *leak\.", self.lockmark("audit", "--list").stdout))
         terminal, stderr = pty.openpty()
         report = self.folder / "report.json"
         with report.open("w") as stdout:
@@ -507,13 +509,13 @@ class Backends(InFolder):
                 cwd=self.folder, stdout=stdout, stderr=stderr, env={**os.environ, "TERM": "xterm"},
             )
         os.close(stderr)
-        progress, is_half_done = finished_shares(terminal), threading.Event()
-        next(progress, None)
+        progress, is_half_done = finished_cases(terminal), threading.Event()
+        next((done for done, _ in progress if done > leak_cases), None)
         with ThreadPoolExecutor(1) as pool:
             stalls = pool.submit(stall_until, audit, is_half_done)
             try:
-                for share in progress:
-                    if share >= 0.5:
+                for done, total in progress:
+                    if 2 * done >= total:
                         is_half_done.set()
             finally:
                 is_half_done.set()
