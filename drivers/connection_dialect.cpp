@@ -82,6 +82,15 @@ void refuse_embedded_password(const std::string& value) {
 
 }  // namespace
 
+void replace_tls_parameters(config::url& url, const config::url_query& with) {
+  std::erase_if(url.query, [](const auto& parameter) {
+    return matches_any("tls sslmode verify server-name ca cert key key-password", parameter.first);
+  });
+  for (const auto& parameter : with) {
+    if (!parameter.second.empty()) url.query.push_back(parameter);
+  }
+}
+
 void assign(std::string& field, const parameter& p) {
   if (p.value.empty()) return;
   if (!field.empty() && field != p.value) {

@@ -48,6 +48,9 @@ struct draft {
 // Stores the parameter's value; throws if `field` already has a different one.
 void assign(std::string& field, const parameter& p);
 
+// Replaces lockmark's TLS parameters with these. Those with an empty value are left out.
+void replace_tls_parameters(config::url& url, const config::url_query& with);
+
 // How to recognize and interpret the connection strings of one backend. Lists are globs for
 // matches_any().
 struct dialect {
@@ -59,6 +62,9 @@ struct dialect {
   // Reads syntax that only this backend's clients use; nothing for other text. May be null.
   std::optional<parts> (*split_own_syntax)(std::string_view text) = nullptr;
   draft (*interpret)(const parts& given) = nullptr;
+  // Rewrites a URL of library_url() in the terms of the backend's usual libraries. Null if those
+  // take no URL.
+  void (*adapt_url)(const config::target& server, config::url& url) = nullptr;
 };
 
 }  // namespace lockmark::connection_string

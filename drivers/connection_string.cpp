@@ -10,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target_reader.hpp"
 
@@ -191,6 +192,27 @@ std::optional<translation> translate_by_port(std::string_view text) {
     return std::nullopt;  // translate() reports what is wrong
   }
   return std::nullopt;
+}
+
+std::string library_url(const config::target& server) {
+  config::url url{.scheme = server.scheme,
+                  .user = server.user,
+                  .password = server.password,
+                  .hosts = server.hosts,
+                  .path = server.path.substr(server.path.starts_with('/') ? 1 : 0)};
+  for (const auto& [name, value] : server.query) {
+    const bool is_secret = matches_any("*password-env *password-file *-password", name);
+    if (!is_secret && name != "nat" && name != config::proxy_parameter)
+      url.query.emplace_back(name, value);
+  }
+  if (!server.sentinel_password.empty())
+    url.query.emplace_back("sentinel-password", server.sentinel_password);
+  if (!server.tls.key_password.empty())
+    url.query.emplace_back("key-password", server.tls.key_password);
+  const auto make_dialect = backends::of<&backend::dialect>(server.scheme);
+  const auto adapt = make_dialect == nullptr ? nullptr : make_dialect().adapt_url;
+  if (adapt != nullptr) adapt(server, url);
+  return config::format_url(url, true);
 }
 
 config::parsed<translation> translate(std::string_view text) {

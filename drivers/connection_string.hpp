@@ -26,4 +26,8 @@ config::parsed<translation> translate(std::string_view text);
 // clients write it. Nothing for any other text.
 std::optional<translation> translate_by_port(std::string_view text);
 
+// The URL of a network target for an external client. It has the passwords themselves instead of
+// their sources, and nothing that only lockmark understands if the backend's libraries take a URL.
+std::string library_url(const config::target& server);
+
 }  // namespace lockmark::connection_string

@@ -4,7 +4,8 @@ lockmark_library(lm_exec OPTIMIZE O2
     call_failures.cpp cycle_wire.cpp cycles.cpp plain_report.cpp
   COLD_SOURCES adapter_access.cpp certificate_names.cpp driver.cpp exec.cpp handshake_warnings.cpp
     library_options.cpp
-  USES lm_fingerprint lm_async lm_base lm_config lm_tls fmt::fmt nlohmann_json::nlohmann_json)
+  USES lm_fingerprint lm_async lm_base lm_config lm_connection_string lm_tls fmt::fmt
+    nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
   SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp
     sources/dependency_list.cpp sources/fingerprint.cpp sources/go_sources.cpp

@@ -40,12 +40,15 @@ child::child(const std::vector<std::string>& argv) {
   auto [in_there, in_here] = make_sockets();
   auto [out_here, out_there] = make_pipe();
   auto [err_here, err_there] = make_pipe();
-  const child_options options{.program = argv.at(0),
-                              .arguments = {argv.begin() + 1, argv.end()},
-                              .search_path = true,
-                              .descriptors = {{STDIN_FILENO, in_there.get()},
-                                              {STDOUT_FILENO, out_there.get()},
-                                              {STDERR_FILENO, err_there.get()}}};
+  const child_options options{
+      .program = argv.at(0),
+      .arguments = {argv.begin() + 1, argv.end()},
+      .search_path = true,
+      // These may have a password, or the address behind a proxy.
+      .environment = {"LOCKMARK_TARGET", "LOCKMARK_GATE_PASSWORD", "LOCKMARK_GATE_RESOURCE"},
+      .descriptors = {{STDIN_FILENO, in_there.get()},
+                      {STDOUT_FILENO, out_there.get()},
+                      {STDERR_FILENO, err_there.get()}}};
   // The guard keeps the input open. An adapter whose input ends releases its locks, which must not
   // happen when lockmark is killed.
   process_ = child_process::guarded(options, in_here.get());

@@ -9,14 +9,13 @@
 #include <thread>
 
 #include "drivers/backends.hpp"
+#include "drivers/connection_string.hpp"
 #include "drivers/exec/certificate_names.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/base/url_text.hpp"
-#include "harness/config/proxied.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -147,7 +146,7 @@ task<answer> exec_driver::greet(link& client, loop& l, const config::target& ser
   const duration to_build = who.id == "prepare" ? what_.build_within : duration{};
   const bool is_cleanup = who.id == "wipe";
   const greeting g{
-      .url = without_parameter(setup_.target, config::proxy_parameter),
+      .url = server.hosts.empty() ? setup_.target : connection_string::library_url(server),
       .server = server,
       .lock = what_.lock,
       .run = setup_.run_names.run,

@@ -8,6 +8,7 @@
 
 #include "drivers/backends.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/config/proxied.hpp"
 
 namespace lockmark::exec {
@@ -35,6 +36,7 @@ json server_of(const config::target& t) {
               {"tls_verify", t.tls.verify},
               {"tls_ca", t.tls.ca},
               {"nat", nat}};
+  if (!t.tls.server_name.empty()) server["tls_server_name"] = t.tls.server_name;
   if (t.tls.on && !names.empty()) server["tls_names"] = names;
   return server;
 }
@@ -126,6 +128,7 @@ std::vector<std::string> secrets_in(const std::string& url, const config::target
     const std::string in_json = json(plain).dump(-1, ' ', true, json::error_handler_t::replace);
     all.push_back(in_json.substr(1, in_json.size() - 2));
     all.push_back(plain);
+    if (percent_encoded(plain) != plain) all.push_back(percent_encoded(plain));
   }
   // As written in the URL, percent-encoded: from the login's first colon to its end.
   const auto login = url.find("://");

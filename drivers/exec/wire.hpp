@@ -32,7 +32,7 @@ std::int64_t whole_ms(duration d);
 
 // The contents of the first message to a client.
 struct greeting {
-  std::string url;        // of the server, as given, with its password
+  std::string url;        // of the server, for its libraries, with its password
   config::target server;  // the same, read
   std::string lock;       // "exec/redisson"
   std::string run;

@@ -107,6 +107,19 @@ draft interpret_mysql(const parts& given) {
   return d;
 }
 
+// The TLS parameters are those of MySQL's own URI syntax.
+void adapt_mysql_url(const config::target& server, config::url& url) {
+  const config::tls_access& tls = server.tls;
+  const char* const verified = tls.verify_name ? "VERIFY_IDENTITY" : "VERIFY_CA";
+  const char* const required = tls.verify ? verified : "REQUIRED";
+  url.scheme = "mysql";
+  std::erase_if(url.query, [](const auto& parameter) { return parameter.first == "writers"; });
+  replace_tls_parameters(url, {{"ssl-mode", tls.on ? required : ""},
+                               {"ssl-ca", tls.ca},
+                               {"ssl-cert", tls.cert},
+                               {"ssl-key", tls.key}});
+}
+
 }  // namespace
 
 dialect mysql_dialect() {
@@ -120,7 +133,8 @@ dialect mysql_dialect() {
               "uid pwd user charset characterset allowuservariables allowpublickeyretrieval "
               "*zerodatetime treattinyasboolean sslca",
           .split_own_syntax = split_mysql_syntax,
-          .interpret = interpret_mysql};
+          .interpret = interpret_mysql,
+          .adapt_url = adapt_mysql_url};
 }
 
 }  // namespace lockmark::connection_string

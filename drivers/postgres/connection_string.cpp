@@ -10,6 +10,7 @@
 
 #include "drivers/connection_dialect.hpp"
 #include "drivers/postgres/backend.hpp"
+#include "drivers/postgres/connection/sslmode.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
@@ -229,6 +230,16 @@ draft interpret_postgres(const parts& stated) {
   return d;
 }
 
+void adapt_postgres_url(const config::target& server, config::url& url) {
+  const config::tls_access& tls = server.tls;
+  std::erase_if(url.query, [](const auto& parameter) { return parameter.first == "environment"; });
+  replace_tls_parameters(url, {{"sslmode", postgres::chosen_sslmode(tls)},
+                               {"sslrootcert", tls.ca},
+                               {"sslcert", tls.cert},
+                               {"sslkey", tls.key},
+                               {"sslpassword", tls.key_password}});
+}
+
 }  // namespace
 
 dialect postgres_dialect() {
@@ -239,7 +250,8 @@ dialect postgres_dialect() {
           .socket_paths = "*postgres* *pgsql*",
           .keys = "host username searchpath includeerrordetail rootcertificate",
           .split_own_syntax = split_postgres_syntax,
-          .interpret = interpret_postgres};
+          .interpret = interpret_postgres,
+          .adapt_url = adapt_postgres_url};
 }
 
 }  // namespace lockmark::connection_string

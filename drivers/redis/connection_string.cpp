@@ -165,6 +165,28 @@ draft interpret_redis(const parts& given) {
   return d;
 }
 
+// A cluster client takes the URL of one node. The TLS parameters are those of redis-py, because the
+// other libraries have none.
+void adapt_redis_url(const config::target& server, config::url& url) {
+  const config::tls_access& tls = server.tls;
+  if (url.scheme.ends_with("+cluster")) {
+    url.scheme.erase(url.scheme.find('+'));
+    url.hosts.resize(1);
+  }
+  if (tls.on && !url.scheme.starts_with("rediss")) url.scheme.replace(0, 5, "rediss");
+  replace_tls_parameters(url,
+                         {{"ssl_ca_certs", tls.ca},
+                          {"ssl_certfile", tls.cert},
+                          {"ssl_keyfile", tls.key},
+                          {"ssl_password", tls.key_password},
+                          {"ssl_cert_reqs", tls.verify ? "" : "none"},
+                          {"ssl_check_hostname", tls.verify && tls.verify_name ? "" : "false"}});
+  if (url.scheme != "redis" || !url.hosts.front().is_unix_socket()) return;
+  if (!url.path.empty()) url.query.emplace_back("db", url.path);
+  url.scheme = "unix";
+  url.path = std::exchange(url.hosts, {}).front().host.substr(1);
+}
+
 }  // namespace
 
 dialect redis_dialect() {
@@ -172,7 +194,8 @@ dialect redis_dialect() {
           .ports = "6379 26379",
           .socket_paths = "*redis* *valkey*",
           .split_own_syntax = split_redis_syntax,
-          .interpret = interpret_redis};
+          .interpret = interpret_redis,
+          .adapt_url = adapt_redis_url};
 }
 
 }  // namespace lockmark::connection_string

@@ -11,6 +11,7 @@
 #include <new>
 
 #include "drivers/postgres/connection/answer.hpp"
+#include "drivers/postgres/connection/sslmode.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -91,16 +92,6 @@ login_parameters inherited_parameters(const config::target& t) {
   return all;
 }
 
-// Empty: the target does not choose.
-std::string chosen_sslmode(const config::target& t) {
-  if (!t.tls.on) {
-    if (t.tls.preferred) return "prefer";
-    return t.tls.explicit_mode ? "disable" : "";
-  }
-  if (!t.tls.verify) return "require";
-  return t.tls.verify_name ? "verify-full" : "verify-ca";
-}
-
 // TLS is off unless something asks for it. A TLS parameter alone selects libpq's default mode.
 std::string default_sslmode(const login_parameters& all) {
   const auto root = all.find("sslrootcert");
@@ -149,7 +140,7 @@ login_parameters resolve_parameters(const config::target& t) {
     all[keyword] = value;
   }
   const login_parameters chosen{{"user", t.user},          {"password", t.password},
-                                {"dbname", t.path},        {"sslmode", chosen_sslmode(t)},
+                                {"dbname", t.path},        {"sslmode", chosen_sslmode(t.tls)},
                                 {"sslrootcert", t.tls.ca}, {"sslcert", t.tls.cert},
                                 {"sslkey", t.tls.key},     {"sslpassword", t.tls.key_password}};
   for (const auto& [keyword, value] : chosen) {
