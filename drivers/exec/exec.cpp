@@ -120,7 +120,7 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
   }
   check_file(setup.options, "client");
   const std::string within = found_in(setup.options, "hello_within");
-  const bool is_chosen = !within.empty() && within != "5s";
+  const bool is_chosen = !within.empty();
   constexpr int time_to_build_s = 180;
   std::vector<std::string> argv = launch_command(file);
   argv.insert(argv.begin() + 1, "--announce");
@@ -319,8 +319,9 @@ lock_kind any_program() {
             .accepts = is_command},
            {.name = "hello_within",
             .values = "1s to 60s",
-            .preset = "5s",
-            .help = "the time allowed for the adapter to start and reply to the hello request",
+            .preset = "",
+            .help = "the time allowed for the adapter to start and reply to the hello request. By "
+                    "default, it is 5 s for a command, and 25 s for a --client file",
             .accepts = is_seconds}},
       .make = make_any,
       .takes_any_option = true};
