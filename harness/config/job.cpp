@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/connections.hpp"
 #include "harness/config/job_file.hpp"
@@ -26,106 +27,104 @@ bool is_name(std::string_view text) {
   });
 }
 
-// At least two names separated by slashes; a wrapper may prepend its own.
+// Names separated by slashes. A wrapper may prepend its own, and the target may imply the backend.
 bool is_lock_name(std::string_view text) {
-  bool has_slash = false;
   for (;;) {
     const auto slash = text.find('/');
     if (!is_name(text.substr(0, slash))) return false;
-    if (slash == std::string_view::npos) return has_slash;
-    has_slash = true;
+    if (slash == std::string_view::npos) return true;
     text.remove_prefix(slash + 1);
   }
 }
 
-std::optional<misfit> find_name_misfit(const job& j) {
+void find_name_misfits(const job& j, std::vector<misfit>& all) {
   if (!j.lock.empty() && !is_lock_name(j.lock)) {
-    return misfit{"lock", expected("a lock such as redis/lua", j.lock).sentence};
+    all.push_back({"lock", expected("a lock such as redis/lua", j.lock).sentence});
   }
   if (!is_name(j.workload)) {
-    return misfit{"workload", expected("a workload such as auto or mutex", j.workload).sentence};
+    all.push_back({"workload", expected("a workload such as auto or mutex", j.workload).sentence});
   }
   const auto is_printable = [](char c) { return c > ' ' && c <= '~'; };
   if (j.prefix.size() > longest_prefix || !std::ranges::all_of(j.prefix, is_printable)) {
-    return misfit{"prefix", fmt::format("must be at most {} printable ASCII characters without "
-                                        "spaces, such as app:",
-                                        longest_prefix)};
+    all.push_back({"prefix", fmt::format("must be at most {} printable ASCII characters without "
+                                         "spaces, such as app:",
+                                         longest_prefix)});
   }
-  return std::nullopt;
 }
 
-std::optional<misfit> find_load_misfit(const job& j) {
+void find_load_misfits(const job& j, std::vector<misfit>& all) {
   const std::string loop = text_form<loop_kind>::print(j.loop);
   const bool partly_open = j.loop == loop_kind::partly_open;
   if (j.arrives_by_rate() && !j.rate && !j.has_timeline()) {
-    return misfit{"load.rate",
-                  fmt::format("is required when load.loop is {}; set a rate such as 200/s", loop)};
+    all.push_back(
+        {"load.rate",
+         fmt::format("is required when load.loop is {}; set a rate such as 200/s", loop)});
   }
   if (!j.arrives_by_rate() && j.rate) {
-    return misfit{
-        "load.rate",
-        "cannot be set when load.loop is closed; remove it, or use an open or poisson loop"};
+    all.push_back(
+        {"load.rate",
+         "cannot be set when load.loop is closed; remove it, or use an open or poisson loop"});
   }
   if (partly_open && j.cycles == 0) {
-    return misfit{
-        "load.cycles",
-        "is required when load.loop is partly_open; set the number of attempts per session"};
+    all.push_back(
+        {"load.cycles",
+         "is required when load.loop is partly_open; set the number of attempts per session"});
   }
   if (!partly_open && j.cycles != 0) {
-    return misfit{"load.cycles",
-                  fmt::format("applies only when load.loop is partly_open, not {}", loop)};
+    all.push_back(
+        {"load.cycles", fmt::format("applies only when load.loop is partly_open, not {}", loop)});
   }
   if (j.arrives_by_rate() && !partly_open && !j.think.always_zero()) {
-    return misfit{
-        "load.think",
-        fmt::format("applies only when load.loop is closed or partly_open, not {}", loop)};
+    all.push_back(
+        {"load.think",
+         fmt::format("applies only when load.loop is closed or partly_open, not {}", loop)});
   }
   if (j.participants > j.instances) {
-    return misfit{
-        "participants",
-        fmt::format("{} exceeds load.instances ({}); each participant needs at least one instance",
-                    j.participants, j.instances)};
+    all.push_back(
+        {"participants",
+         fmt::format("{} exceeds load.instances ({}); each participant needs at least one instance",
+                     j.participants, j.instances)});
   }
   if (j.participants > 0 && j.threads > 0) {
-    return misfit{"load.threads",
-                  "cannot be combined with participants, because each participant has one thread"};
+    all.push_back(
+        {"load.threads",
+         "cannot be combined with participants, because each participant has one thread"});
   }
   if (j.rtt_jitter > 0ns && j.rtt == 0ns) {
-    return misfit{"rtt_jitter", "requires an rtt greater than 0s"};
+    all.push_back({"rtt_jitter", "requires an rtt greater than 0s"});
   }
   if (j.clients_in_all() > max_clients) {
-    return misfit{
-        "load.clients",
-        fmt::format(
-            "the total of {} clients (load.instances times load.clients) exceeds the limit of {}",
-            j.clients_in_all(), max_clients)};
+    all.push_back(
+        {"load.clients",
+         fmt::format(
+             "the total of {} clients (load.instances times load.clients) exceeds the limit of {}",
+             j.clients_in_all(), max_clients)});
   }
-  return std::nullopt;
 }
 
-std::optional<misfit> find_timeline_misfit(const job& j) {
+void find_timeline_misfits(const job& j, std::vector<misfit>& all) {
   if (!j.stages.empty() && !j.trace_file.empty()) {
-    return misfit{"trace.file",
-                  "cannot be combined with load.stages; use trace.speed to scale a trace"};
+    all.push_back(
+        {"trace.file", "cannot be combined with load.stages; use trace.speed to scale a trace"});
   }
   if (j.burst > 0 && (!j.stages.empty() || !j.trace_file.empty())) {
-    return misfit{"load.burst", "cannot be combined with load.stages or a trace"};
+    all.push_back({"load.burst", "cannot be combined with load.stages or a trace"});
   }
 
   const auto is_rate = [](const auto& key) { return key.second.find('/') != std::string::npos; };
   if (j.ramps_clients() && std::ranges::any_of(j.stages, is_rate)) {
-    return misfit{"load.loop",
-                  "must be open, poisson or partly_open, because load.stages sets an arrival rate"};
+    all.push_back(
+        {"load.loop",
+         "must be open, poisson or partly_open, because load.stages sets an arrival rate"});
+  } else if (const stage_list list = stages_of(j); !list.wrong_key.empty()) {
+    all.push_back({list.wrong_key, list.problem});
   }
-  if (const stage_list list = stages_of(j); !list.wrong_key.empty())
-    return misfit{list.wrong_key, list.problem};
   if (j.trace_file.empty() && (j.trace_speed != 1 || j.trace_from > 0ns || j.trace_to > 0ns)) {
-    return misfit{"trace.file",
-                  "is required when the speed or range of a trace is set; use --trace FILE"};
+    all.push_back(
+        {"trace.file", "is required when the speed or range of a trace is set; use --trace FILE"});
   }
   if (j.trace_to > 0ns && j.trace_to <= j.trace_from)
-    return misfit{"trace.to", "must be later than trace.from"};
-  return std::nullopt;
+    all.push_back({"trace.to", "must be later than trace.from"});
 }
 
 // A burst is measured from its first request to the end of its last, and none is dropped.
@@ -157,43 +156,55 @@ void follow_timeline(job& j) {
   }
 }
 
-std::optional<misfit> find_stop_misfit(const job& j) {
-  if (j.has_timeline()) return std::nullopt;
+void find_stop_misfits(const job& j, std::vector<misfit>& all) {
+  if (j.has_timeline()) return;
   if (j.stop_samples == 0 && j.stop_owner_changes == 0 && j.stop_duration == 0ns) {
-    return misfit{
-        "stop",
-        "the job has no stop condition; set stop.samples, stop.owner_changes or stop.duration"};
+    all.push_back(
+        {"stop",
+         "the job has no stop condition; set stop.samples, stop.owner_changes or stop.duration"});
   }
   if (j.stop_duration > j.stop_at_most) {
-    return misfit{"stop.at_most",
-                  fmt::format("{} is shorter than stop.duration ({})",
-                              print_duration(j.stop_at_most), print_duration(j.stop_duration))};
+    all.push_back({"stop.at_most",
+                   fmt::format("{} is shorter than stop.duration ({})",
+                               print_duration(j.stop_at_most), print_duration(j.stop_duration))});
   }
-  return std::nullopt;
 }
 
-std::optional<misfit> find_resource_misfit(const job& j) {
+void find_resource_misfits(const job& j, std::vector<misfit>& all) {
   const bool sets_isolation = j.row_isolation != isolation_level::server;
   if (!j.writes() &&
       (!j.resource_target.empty() || j.stock > 0 || j.is_control || sets_isolation)) {
-    return misfit{"resource.write",
-                  "is required when another resource key is set; use resource.write=locked"};
+    all.push_back({"resource.write",
+                   "is required when another resource key is set; use resource.write=locked"});
   }
   if (j.writes() && j.read_share > 0) {
-    return misfit{"read_share",
-                  "cannot be combined with resource.write, because every holder updates its row"};
+    all.push_back({"read_share",
+                   "cannot be combined with resource.write, because every holder updates its row"});
   }
-  return std::nullopt;
 }
 
-std::optional<misfit> find_misfit(const job& j) {
-  if (auto found = find_name_misfit(j)) return found;
-  if (auto found = find_timeline_misfit(j)) return found;
-  if (auto found = find_load_misfit(j)) return found;
-  if (auto found = find_stop_misfit(j)) return found;
-  if (auto found = find_attempt_misfit(j)) return found;
-  if (auto found = find_resource_misfit(j)) return found;
-  return find_fault_problem(j.faults);
+// The reader of a group stops at its first error, so it is asked again without that key. A key that
+// is missing then may be the one that was misspelled.
+void find_group_misfits(job j, std::map<std::string, std::string> job::* group,
+                        std::optional<misfit> (*find)(const job&), std::vector<misfit>& all) {
+  for (bool is_first = true; const std::optional<misfit> found = find(j); is_first = false) {
+    const bool was_given = (j.*group).erase(found->key.substr(found->key.find('.') + 1)) > 0;
+    if (was_given || is_first) all.push_back(*found);
+    if (!was_given) return;
+  }
+}
+
+std::vector<misfit> find_misfits(const job& j) {
+  std::vector<misfit> all;
+  find_name_misfits(j, all);
+  find_timeline_misfits(j, all);
+  find_load_misfits(j, all);
+  find_stop_misfits(j, all);
+  find_group_misfits(j, &job::operations, find_attempt_misfit, all);
+  find_resource_misfits(j, all);
+  const auto find_fault = [](const job& of) { return find_fault_problem(of.faults); };
+  find_group_misfits(j, &job::faults, find_fault, all);
+  return all;
 }
 
 // "key" -> where it was last set, in the form that begins an error: "file:12: " or "--set ".
@@ -226,16 +237,6 @@ bool is_job_template(std::string_view key, bool reused) {
   return reused && std::ranges::none_of(the_options(), [&](const option<job>& row) {
            return top_level(row.name) == top_level(key);
          });
-}
-
-void read_file_into(job& target, places& where, const std::string& yaml, const std::string& file) {
-  for (const setting& given : read_settings(yaml, file, {.is_template = is_job_template})) {
-    const std::string place = fmt::format("{}:{}: ", file, given.line);
-    if (const auto wrong = apply(the_options(), target, given)) {
-      throw config_error(fmt::format("{}{}: {}", place, given.key, wrong->sentence));
-    }
-    where[given.key] = place;
-  }
 }
 
 // Returns the key that was set.
@@ -464,11 +465,56 @@ job default_job() {
   return made;
 }
 
+std::string error_list(const std::vector<std::string>& errors) {
+  constexpr std::size_t most_shown = 20;
+  if (errors.size() == 1) return errors.front();
+  std::string text = fmt::format("the job has {} errors:", errors.size());
+  for (std::size_t i = 0; i < std::min(errors.size(), most_shown); ++i) text += "\n  " + errors[i];
+  return errors.size() > most_shown ? text + "\n  ..." : text;
+}
+
 job_file::job_file(const std::string& yaml, std::string name) : name_(std::move(name)) {
-  read_file_into(draft_, places_, yaml, name_);
+  for (const setting& given : read_settings(yaml, name_, {.is_template = is_job_template})) {
+    const std::string place = fmt::format("{}:{}: ", name_, given.line);
+    if (const auto wrong = apply(the_options(), draft_, given)) {
+      errors_.push_back(fmt::format("{}{}: {}", place, given.key, wrong->sentence));
+    } else if (given.kind == setting::form::text) {
+      settings_.push_back(given);
+    }
+    places_[given.key] = place;
+  }
+}
+
+const job& job_file::draft() const {
+  if (!errors_.empty()) check_values({});
+  return draft_;
+}
+
+void job_file::check_values(const std::vector<std::string>& assignments,
+                            const std::vector<std::string>& other_errors) const {
+  std::vector<std::string> errors = errors_;
+  errors.insert(errors.end(), other_errors.begin(), other_errors.end());
+  job rest = draft_;
+  places where = places_;
+  for (const std::string& assignment : assignments) {
+    try {
+      where[apply_assignment(rest, assignment)] = assigned;
+    } catch (const config_error& e) {
+      errors.emplace_back(e.what());
+    }
+  }
+  if (errors.empty()) return;
+  // Any other misfit may only be due to a value that could not be read.
+  for (const misfit& wrong : find_misfits(rest)) {
+    if (!matches_any("faults.* operations.* load.stages.*", wrong.key)) continue;
+    errors.push_back(
+        fmt::format("{}{}: {}", place_of(where, wrong.key, name_), wrong.key, wrong.sentence));
+  }
+  throw config_error(error_list(errors));
 }
 
 job job_file::resolve(const std::vector<std::string>& assignments) const {
+  check_values(assignments);
   job result = draft_;
   places where = places_;
   for (const std::string& assignment : assignments) {
@@ -485,23 +531,25 @@ job job_file::resolve(const std::vector<std::string>& assignments) const {
   }
   const std::uint64_t chosen_clients = result.clients;
   follow_timeline(result);
+  std::vector<std::string> errors;
   if (is_assigned("load.clients") && result.clients != chosen_clients) {
-    throw config_error(
+    errors.emplace_back(
         "load.clients: has no effect, because load.stages sets the number of clients");
   }
   if (result.trace_file.empty() && !result.trace_columns.empty())
-    throw config_error("trace.file: is required when trace.columns is set; use --trace FILE");
-  if (const auto wrong = find_misfit(result)) {
-    throw config_error(
-        fmt::format("{}{}: {}", place_of(where, wrong->key, name_), wrong->key, wrong->sentence));
+    errors.emplace_back("trace.file: is required when trace.columns is set; use --trace FILE");
+  for (const misfit& wrong : find_misfits(result)) {
+    errors.push_back(
+        fmt::format("{}{}: {}", place_of(where, wrong.key, name_), wrong.key, wrong.sentence));
   }
   for (const char* key : {"keys", "keys_per_attempt", "key_order", "hold", "wait"}) {
-    if (!is_assigned(key) || !all_operations_set(result, key)) continue;
-    throw config_error(
+    if (!errors.empty() || !is_assigned(key) || !all_operations_set(result, key)) continue;
+    errors.push_back(
         fmt::format("{0}: has no effect, because every operation sets its own; use --set "
                     "operations.NAME.{0}=VALUE",
                     key));
   }
+  if (!errors.empty()) throw config_error(error_list(errors));
   return result;
 }
 
@@ -531,9 +579,8 @@ void apply_set(job& target, std::string_view assignment) {
 }
 
 void check_job(const job& checked) {
-  if (const auto wrong = find_misfit(checked)) {
-    throw config_error(fmt::format("{}: {}", wrong->key, wrong->sentence));
-  }
+  const std::vector<misfit> all = find_misfits(checked);
+  if (!all.empty()) throw config_error(fmt::format("{}: {}", all[0].key, all[0].sentence));
 }
 
 std::string print_job(const job& printed) {

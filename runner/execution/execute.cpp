@@ -225,8 +225,8 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
   const lock_kind& lock = known.lock_for(job);
   if (!runs_on(lock, where.form)) {
     if (where.form == any_server_form) refuse_any_server(lock.name);
-    throw usage_error("lock {} runs on {}, but the target {} has the topology {}", lock.name,
-                      lock.topologies, where.redacted, where.form);
+    throw usage_error("lock {} runs on {}, but the target {} has the topology {}; {}", lock.name,
+                      lock.topologies, where.redacted, where.form, needed_target(lock));
   }
   return lock;
 }

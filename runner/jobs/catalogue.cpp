@@ -12,7 +12,9 @@
 #include "drivers/faulty/faulty.hpp"
 #include "drivers/memory/memory.hpp"
 #include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/config/job_file.hpp"
 #include "harness/config/option.hpp"
 #include "workloads/workloads.hpp"
 
@@ -168,6 +170,21 @@ bool runs_on(const lock_kind& lock, std::string_view form) {
   return matches_any(lock.topologies, form);
 }
 
+std::string needed_target(const lock_kind& lock) {
+  constexpr std::string_view login = "[user:pass@]";  // which would be redacted
+  std::vector<std::string> forms;
+  for (const config::scheme& s : config::schemes()) {
+    if (s.tls || s.topology.empty() || !runs_on(lock, s.topology)) continue;
+    std::string& form = forms.emplace_back(s.usage);
+    if (const auto at = form.find(login); at != std::string::npos) form.erase(at, login.size());
+  }
+  constexpr std::size_t most_forms = 3;
+  if (forms.empty() || forms.size() > most_forms)
+    return "see lockmark list " + std::string(lock.name);
+  return fmt::format("{} needs a target of the form {}", lock.name,
+                     joined(distinct(forms), {}, " or "));
+}
+
 std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
                                                              const config::job& job) {
   std::map<std::string, std::string, std::less<>> all;
@@ -176,25 +193,23 @@ std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lo
     all[std::string(o.name)] = o.preset;
     known.push_back(o.name);
   }
+  std::vector<std::string> errors;
   for (const auto& [name, value] : job.options) {
-    const auto option = std::find_if(lock.options.begin(), lock.options.end(),
-                                     [&](const lock_option& o) { return o.name == name; });
+    const auto option = std::ranges::find(lock.options, name, &lock_option::name);
     if (option == lock.options.end() && lock.takes_any_option) {
       all[name] = value;
-      continue;
+    } else if (option == lock.options.end()) {
+      errors.push_back(fmt::format(
+          "options.{}: lock {} has no such option (available options: {})", name, lock.name,
+          known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", "))));
+    } else if (const auto spelling = accepted_spelling(*option, value)) {
+      all[name] = *spelling;
+    } else {
+      errors.push_back(fmt::format("options.{}: \"{}\" is not valid for lock {}; expected {}", name,
+                                   value, lock.name, option->values));
     }
-    if (option == lock.options.end()) {
-      throw usage_error("options.{}: lock {} has no such option (available options: {})", name,
-                        lock.name,
-                        known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", ")));
-    }
-    const auto spelling = accepted_spelling(*option, value);
-    if (!spelling) {
-      throw usage_error("options.{}: \"{}\" is not valid for lock {}; expected {}", name, value,
-                        lock.name, option->values);
-    }
-    all[name] = *spelling;
   }
+  if (!errors.empty()) throw usage_error(config::error_list(errors));
   if (lock.rows == row_place::second_target || job.row_isolation == config::isolation_level::server)
     return all;
   // The rows are in the lock's own transactions.

@@ -55,6 +55,9 @@ std::string_view backend_of(std::string_view lock);
 // Whether servers of this form ("redis-cluster") are among those the lock declares.
 bool runs_on(const lock_kind& lock, std::string_view form);
 
+// A clause that gives the URL forms of the lock's targets.
+std::string needed_target(const lock_kind& lock);
+
 // Every option of the lock with its value: the job's, or the preset. Throws usage_error for an
 // unknown option or an invalid value.
 std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
