@@ -118,7 +118,11 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
         "guard: register cannot be used with unique keys, because no two clients share a key");
   }
   check_memory(job);
-  if (const auto reason = lock.connections.reason_against(job.connections); !reason.empty()) {
+  // If the lock cannot use a pool, the connections to the rows still do.
+  const bool pools_rows =
+      job.connections.is_pool() && job.writes() && lock.rows == row_place::second_target;
+  if (const auto reason = lock.connections.reason_against(job.connections);
+      !reason.empty() && (!pools_rows || job.work != work_pool::none)) {
     throw usage_error("connections: {} does not support {}, because {}", lock.name,
                       config::print_connections(job.connections), reason);
   }
