@@ -8,6 +8,7 @@
 #include "drivers/exec/library_options.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/console/terminal.hpp"
@@ -25,20 +26,37 @@ struct list_options {
   bool verbose = false;
 };
 
-void check_names(const catalogue& known, const list_options& g) {
-  for (const std::string& name : g.locks) {
-    const auto is_one = [&](const lock_kind& lock) { return matches_any(name, lock.name); };
-    if (std::ranges::none_of(known.locks(), is_one)) known.lock(name);  // throws
+// A pattern selects the locks whose names it matches. If there are none, it is a word to search for
+// in their names and descriptions.
+std::vector<std::string> selected_names(const catalogue& known, const list_options& g) {
+  std::vector<std::string> names;
+  for (const std::string& word : g.locks) {
+    const auto has_name = [&](const lock_kind& lock) { return matches_any(word, lock.name); };
+    const auto has_word = [&](const lock_kind& lock) {
+      const std::string text =
+          fmt::format("{}\n{}\n{}\n{}\n{}", lock.name, lock.summary, lock.algorithm,
+                      to_string(lock.has), name_of(lock.promises));
+      return lower_case(text).find(lower_case(word)) != std::string::npos;
+    };
+    const bool is_name = std::ranges::any_of(known.locks(), has_name);
+    if (!is_name && std::ranges::none_of(known.locks(), has_word)) {
+      if (word.find('/') != std::string::npos) known.lock(word);  // throws
+      throw usage_error("no lock has \"{}\" in its name or description; see lockmark list", word);
+    }
+    for (const lock_kind& lock : known.locks()) {
+      if (is_name ? has_name(lock) : has_word(lock)) names.emplace_back(lock.name);
+    }
   }
+  return names;
 }
 
 std::vector<const lock_kind*> wanted(const catalogue& known, const list_options& g) {
-  check_names(known, g);
+  const std::vector<std::string> names = selected_names(known, g);
   const bool is_target = g.on.find_first_of(":=/") != g.on.npos;
   const std::string form = is_target ? expected_form(target_for(g.on, false)) : g.on;
   std::vector<const lock_kind*> all;
   for (const lock_kind& lock : known.locks()) {
-    if (!g.locks.empty() && !matches_any(g.locks, lock.name)) continue;
+    if (!g.locks.empty() && std::ranges::count(names, lock.name) == 0) continue;
     if (form.empty() || runs_on(lock, form)) all.push_back(&lock);
   }
   if (!all.empty()) return all;
@@ -162,7 +180,8 @@ void print_one_line_each(const std::vector<const lock_kind*>& locks) {
 command_action list_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<list_options>();
   app.add_option("locks", g->locks,
-                 "list only the locks that match these glob patterns, such as 'redis/*'");
+                 "list only the locks that match these glob patterns, such as 'redis/*', or have "
+                 "these words in their description");
   declare(app, "--on", g->on, "TARGET",
           "list only the locks that run on this target or topology, such as redis-cluster");
   declare_format(app, g->format, "output format", {"text", "json", "md"});

@@ -193,7 +193,9 @@ task<outcome<nothing>> for_update_session::give(connection& c, request r, bool i
 lock_kind for_update() {
   return {
       .name = "mysql/for_update",
-      .summary = "a row locked by SELECT ... FOR UPDATE in an open transaction",
+      .summary =
+          "pessimistic locking with a row locked by SELECT ... FOR UPDATE in an open "
+          "transaction",
       .has = feature::session_bound | feature::server_wait | feature::reentrant,
       .promises = safety::transaction,
       .topologies = every_topology,

@@ -71,7 +71,9 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
 lock_kind for_update() {
   return {
       .name = "postgres/for_update",
-      .summary = "a row locked by SELECT ... FOR UPDATE in an open transaction",
+      .summary =
+          "pessimistic locking with a row locked by SELECT ... FOR UPDATE in an open "
+          "transaction",
       .has = feature::session_bound | feature::server_wait | feature::reentrant,
       .promises = safety::transaction,
       .topologies = every_topology,
