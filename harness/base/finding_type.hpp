@@ -51,6 +51,7 @@ enum class finding_type : std::uint8_t {
   cluster_change,
 
   // Remarks on a run or a row.
+  even_arrivals,
   idle_key,
   late_retry,
   waited_for_client,

@@ -218,6 +218,8 @@ row read_row(const json& content) {
       !checked.is_null() && checked.at("all") == false) {
     r.partly_checked = r.reasons.emplace_back(saved_message(checked.at("message")));
   }
+  if (const json even = verdict.value("even_arrivals", json()); !even.is_null())
+    r.reasons.push_back(saved_message(even));
   // If nothing was measured, the figures have that reason already.
   if (r.untested && !r.untested->is(finding_type::untested_without_attempts))
     r.reasons.push_back(*r.untested);

@@ -122,6 +122,22 @@ cause too_few_for_rate(const result& r, const wait_analysis& waits) {
           resource::clients};
 }
 
+// Arrivals that are further apart than one turn at the lock meet only after a stall.
+std::optional<message> arrivals_without_contention(const result& r) {
+  constexpr double share_due_to_stalls = 0.05;
+  const config::job& job = r.job;
+  if (job.loop != config::loop_kind::open || !job.rate || job.has_timeline() ||
+      job.has_private_keys() || job.clients_in_all() == 1 || r.holders == 0 || r.attempts() == 0 ||
+      !job.faults.empty())
+    return std::nullopt;
+  const auto median_ns = [&r](series s) { return r.totals[s].value_at_quantile(0.5); };
+  const auto turn_ns = static_cast<double>(median_ns(series::hold) + median_ns(series::release));
+  const double met = static_cast<double>(r.found.chances) / static_cast<double>(r.attempts());
+  if (turn_ns * job.rate->per_second() >= 1e9 || met > share_due_to_stalls || r.tps() == 0)
+    return std::nullopt;
+  return message{"even_arrivals", {config::print_rate(*job.rate)}};
+}
+
 double key_utilization(const result& r) {
   const stats::histogram& holds = r.totals[series::hold];
   const bool excludes =

@@ -28,4 +28,7 @@ cause starved_machine(const result& r);
 // Describes a run in which no cause dominates.
 cause without_saturation(const result& r, const wait_analysis& waits);
 
+// The remark that evenly spaced arrivals kept the clients from meeting, if they did.
+std::optional<message> arrivals_without_contention(const result& r);
+
 }  // namespace lockmark::run

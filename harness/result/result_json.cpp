@@ -9,6 +9,7 @@
 #include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/result/json_values.hpp"
+#include "harness/result/load_causes.hpp"
 #include "harness/result/writes.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
@@ -125,6 +126,8 @@ json verdict_section(const result& r) {
   j["safety_class"] = lockmark::name_of(r.promises);
   j["exposure"] = exposure(r);
   j["checked"] = checked_section(r);
+  const std::optional<message> even = arrivals_without_contention(r);
+  j["even_arrivals"] = even ? message_json(*even) : json();
   j["drifting"] = {{"known", r.steady.known},
                    {"drifts", r.steady.known ? json(r.steady.drifts) : json()},
                    {"change_per_minute", json()},

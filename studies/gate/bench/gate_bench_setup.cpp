@@ -164,6 +164,9 @@ void gate_bench::drop_missing_metrics(const report::recorded_run& run) {
 void gate_bench::begin_session(const report::recorded_run& baseline,
                                const report::recorded_run& candidate) {
   choose_metrics(baseline, candidate);
+  for (const message& reason : report::row_of(candidate).reasons) {
+    if (reason.is(finding_type::even_arrivals)) notes_.push_back(text_of(reason));
+  }
   outcome_.started_utc = candidate.content.at("run").at("started_utc").get<std::string>();
   outcome_.provenance = candidate.content.at("provenance");
   outcome_.candidate =

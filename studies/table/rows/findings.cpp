@@ -269,8 +269,9 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
 void findings::add_brief_notes(layout_parts& to) const {
   // The verdict and the safety column cover the other reasons.
   const auto add = [&](const char* note, finding_type reason) {
-    const row_refs rows =
-        rows_where(rows_, [reason](const row* r) { return has_finding(r->reasons, reason); });
+    const row_refs rows = rows_where(rows_, [reason](const row* r) {
+      return has_finding(r->reasons, reason) && !has_finding(r->reasons, finding_type::ended_early);
+    });
     if (rows.empty()) return;
     const auto locks = distinct(rows, [this](const row* r) { return name(*r); });
     const message several{"closing_more", {locks.front(), std::to_string(locks.size() - 1)}};
@@ -279,6 +280,7 @@ void findings::add_brief_notes(layout_parts& to) const {
   };
   add("short_starved", finding_type::client_starvation);
   add("short_partly_checked", finding_type::partly_checked);
+  add("short_even_arrivals", finding_type::even_arrivals);
   add("short_few_samples", finding_type::few_samples);
 }
 
