@@ -67,12 +67,22 @@ bool baseline_pace::outpaces(const report::recorded_run& of_candidate) const {
   return is_known() && 2 * attempts_per_s(of_candidate) < lowest_per_s_;
 }
 
+bool baseline_pace::is_faster_than(const report::recorded_run& of_candidate) const {
+  return is_known() && attempts_per_s(of_candidate) < lowest_per_s_;
+}
+
+bool ran_out_of_time(const report::recorded_run& run, const config::job& job) {
+  return job.stop_at_most > job.stop_duration && window_s(run) >= to_seconds(job.stop_at_most);
+}
+
 report::recorded_run with_bounded_percentiles(report::recorded_run run) {
   bound_percentiles(run.content.at("quantiles").at("response"));
   if (run.content.contains("operations")) {
     for (report::json& operation : run.content.at("operations"))
       bound_percentiles(operation.at("response"));
   }
+  if (report::look(run.content, {"writes", "operation"}).is_object())
+    bound_percentiles(run.content.at("writes").at("operation"));
   run.content[bounded_mark] = true;
   return run;
 }

@@ -26,13 +26,18 @@ class baseline_pace {
   std::optional<duration> block_limit(const config::job& job) const;
   // Whether the run made less than half as many attempts per second as any run of the baseline.
   bool outpaces(const report::recorded_run& of_candidate) const;
+  // The same for any lower rate.
+  bool is_faster_than(const report::recorded_run& of_candidate) const;
 
  private:
   double longest_s_ = 0;
   double lowest_per_s_ = HUGE_VAL;
 };
 
-// Replaces each acquire percentile that lacks attempts with a lower bound: the highest percentile
+// Whether the run waited for attempts until the job's stop.at_most.
+bool ran_out_of_time(const report::recorded_run& run, const config::job& job);
+
+// Replaces each latency percentile that lacks attempts with a lower bound: the highest percentile
 // below it that is known, or else the mean.
 report::recorded_run with_bounded_percentiles(report::recorded_run run);
 
