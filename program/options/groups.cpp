@@ -130,7 +130,8 @@ void declare_load(CLI::App& app, command_options& to) {
           "time that a client holds the lock (same as --set hold=TIME)");
   declare(app, "--rate", load.rate, "RATE",
           "start attempts at this rate, such as 500/s or 500, even if the lock cannot keep up; "
-          "this turns a closed loop into an open loop");
+          "arrivals are evenly spaced unless the job has random ones, and RATE:random or RATE:even "
+          "chooses");
   declare_each(app, "--stage", load.stages, "TIME:RATE",
                "ramp the rate or the clients over TIME, such as 30s:500/s or 30s:50clients; a TIME "
                "of 0s is a step (repeatable)");

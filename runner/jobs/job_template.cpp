@@ -34,13 +34,31 @@ std::vector<std::string> shifted_faults(const config::job& job, std::uint64_t re
 job_template::job_template(const std::string& path_or_name)
     : text_(find_job_text(path_or_name)), file_(text_.yaml, text_.file) {}
 
+void job_template::check_values(const command_options& given) const {
+  std::vector<std::string> errors;
+  for (const option_setting& s : stated_settings(given.load)) {
+    try {
+      setting_of(s.option, s.key, s.value);
+    } catch (const usage_error& e) {
+      errors.emplace_back(e.what());
+    }
+  }
+  file_.check_values(given.set, errors);
+}
+
+std::vector<config::setting> job_template::own_settings() const {
+  return text_.is_built_in ? std::vector<config::setting>{} : file_.settings();
+}
+
 std::vector<std::string> job_template::assignments(const command_options& given,
                                                    const job_changes& changes) const {
+  check_values(given);
   std::vector<std::string> all;
   if (changes.repetition) all = shifted_faults(draft(), *changes.repetition);
   const std::optional<std::uint64_t> seed = seed_option(given);
   if (seed || changes.repetition) {
-    all.push_back(fmt::format("seed={}", seed.value_or(1) + changes.repetition.value_or(0)));
+    all.push_back(
+        fmt::format("seed={}", seed.value_or(draft().seed) + changes.repetition.value_or(0)));
   }
   append_settings(all, changes.defaults);
   config::job with_defaults = draft();

@@ -28,6 +28,12 @@ class job_template {
   const std::string& name() const { return text_.name; }
   const job_text& text() const { return text_; }
   const config::job& draft() const { return file_.draft(); }
+  // What the user's own file sets. A built-in job has no such settings.
+  std::vector<config::setting> own_settings() const;
+  bool file_sets(const std::string& key) const { return !text_.is_built_in && file_.sets(key); }
+
+  // Throws a config_error that lists every invalid key and value of the file and the options.
+  void check_values(const command_options& given) const;
 
   // In the order in which they apply: defaults, load options, --set, overrides. Throws usage_error.
   std::vector<std::string> assignments(const command_options& given,

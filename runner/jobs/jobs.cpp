@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/files.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -24,12 +25,19 @@ job_text find_job_text(const std::string& path_or_name) {
   const bool is_former_file =
       path.parent_path().string().ends_with("workloads/jobs/faults") && path.extension() == ".yaml";
   const std::string name = is_former_file ? path.stem().string() : path_or_name;
-  const auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
+  auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
+  if (shipped == workloads::shipped_jobs().end())
+    shipped = workloads::shipped_jobs().find("faults/" + name);
   if (shipped == workloads::shipped_jobs().end()) {
     throw usage_error("job \"{}\" is neither a file nor a built-in job; the built-in jobs are {}",
                       path_or_name, shipped_job_names());
   }
   return {name, name + ".yaml", std::string(shipped->second), true};
+}
+
+bool names_a_job(const std::string& word) {
+  return has_file(word) || workloads::shipped_jobs().contains(word) ||
+         workloads::shipped_jobs().contains("faults/" + word) || word.ends_with(".yaml");
 }
 
 std::string idea_of(const std::string& yaml) {

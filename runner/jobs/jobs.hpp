@@ -30,6 +30,9 @@ struct job_text {
 // The same, not yet read. Throws usage_error and config_error.
 job_text find_job_text(const std::string& path_or_name);
 
+// Whether a word of the command line is meant as a job, and not as a lock or a pattern.
+bool names_a_job(const std::string& word);
+
 // The first sentence of a job's opening comment, which states its purpose; empty without one.
 std::string idea_of(const std::string& yaml);
 

@@ -74,8 +74,49 @@ std::string in_seconds_if_bare(const std::string& time) {
   return bare ? time + "s" : time;
 }
 
+// --rate is RATE, RATE:random or RATE:even.
+struct arrival_choice {
+  std::string rate;
+  std::string spacing;  // empty if it is not given
+
+  bool is_random() const { return spacing == "random" || spacing == "poisson"; }
+};
+
+arrival_choice read_arrivals(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string::npos) return {text, ""};
+  arrival_choice choice{text.substr(0, colon), config::folded(text.substr(colon + 1))};
+  if (choice.is_random() || choice.spacing == "even") return choice;
+  throw usage_error("--rate: {}",
+                    config::expected("RATE, RATE:random or RATE:even", text).sentence);
+}
+
+// What arrivals at a rate need, beside that rate. A closed loop becomes an open one.
+void add_arrivals(std::vector<std::string>& set, const arrival_choice& choice, config::job job,
+                  const std::vector<std::string>& later) {
+  using enum config::loop_kind;
+  const config::loop_kind before = job.loop;
+  if (choice.is_random()) {
+    if (before != partly_open) job.loop = poisson;  // sessions arrive at random
+  } else if (!choice.spacing.empty() || before == closed) {
+    job.loop = open;
+  }
+  if (job.loop != before)
+    set.push_back("load.loop=" + config::text_form<config::loop_kind>::print(job.loop));
+  for (const std::string& setting : later) {
+    if (setting.starts_with("load.loop=")) config::apply_set(job, setting);
+  }
+  if (job.loop == partly_open) return;
+  const auto clear = [&](std::string_view key, std::string_view zero) {
+    if (std::ranges::count(later, key, key_in) == 0) set.push_back(fmt::format("{}={}", key, zero));
+  };
+  if (!job.think.always_zero()) clear("load.think", "0s");
+  if (job.cycles != 0) clear("load.cycles", "0");
+}
+
 // The stages replace those of the job, so a job that has some is refused.
-void add_stages(std::vector<std::string>& set, const short_options& given, const config::job& job) {
+void add_stages(std::vector<std::string>& set, const short_options& given, const config::job& job,
+                const std::vector<std::string>& later) {
   if (given.stages.empty()) return;
   if (!job.stages.empty())
     throw usage_error("--stage: the job already has load.stages; change them with --set");
@@ -94,21 +135,9 @@ void add_stages(std::vector<std::string>& set, const short_options& given, const
     if (!given.rate.empty())
       throw usage_error("--rate: cannot be used with stages that set the number of clients");
     set.insert(set.end(), {"load.loop=closed", "load.rate=none", "load.cycles=0"});
-  } else if (!job.arrives_by_rate()) {
-    set.insert(set.end(), {"load.loop=open", "load.think=0s"});
+  } else if (given.rate.empty()) {
+    add_arrivals(set, {}, job, later);
   }
-}
-
-// A replay has no warm-up and lasts as long as the trace, unless other options say otherwise.
-void add_trace(std::vector<std::string>& set, const short_options& given) {
-  if (!given.trace.empty()) {
-    set.insert(set.end(), {"trace.file=" + given.trace, "warmup=0s", "stop.duration=0s"});
-  }
-  if (!given.columns.empty()) set.push_back("trace.columns=" + given.columns);
-  if (given.speed.empty()) return;
-  const std::string factor =
-      given.speed.substr(0, given.speed.size() - (given.speed.ends_with('x') ? 1 : 0));
-  set.insert(set.end(), {setting_of("--speed", "trace.speed", factor), "stop.duration=0s"});
 }
 
 }  // namespace
@@ -135,32 +164,52 @@ std::vector<std::string> spread_clients(const std::string& clients, const config
   return set;
 }
 
+std::string_view key_in(std::string_view setting) {
+  return setting.substr(0, setting.find('='));
+}
+
+std::vector<option_setting> stated_settings(const short_options& given) {
+  const std::string_view speed = given.speed;
+  std::vector<option_setting> all{
+      {"--hold", "hold", given.hold},
+      {"--keys", "keys", given.keys},
+      {"--wait", "wait", given.wait},
+      {"--lease", "lease", given.lease},
+      {"--connections", "connections", given.connections},
+      {"--prefix", "prefix", given.prefix},
+      {"--rate", "load.rate", read_arrivals(given.rate).rate},
+      {"--trace", "trace.file", given.trace},
+      {"--columns", "trace.columns", given.columns},
+      {"--speed", "trace.speed",
+       given.speed.substr(0, speed.size() - (speed.ends_with('x') ? 1 : 0))},
+      {"--duration", "stop.duration", in_seconds_if_bare(given.duration)}};
+  std::erase_if(all, [&given](const option_setting& s) {
+    return (s.key == "load.rate"     ? given.rate
+            : s.key == "trace.speed" ? given.speed
+                                     : s.value)
+        .empty();
+  });
+  return all;
+}
+
 std::vector<std::string> settings_of(const short_options& given, const config::job& job,
                                      const std::vector<std::string>& later) {
   std::vector<std::string> set;
-  const auto add = [&set](std::string_view option, std::string_view key, const std::string& value) {
-    if (!value.empty()) set.push_back(setting_of(option, key, value));
-  };
-  add("--hold", "hold", given.hold);
-  add("--keys", "keys", given.keys);
-  add("--wait", "wait", given.wait);
-  add("--lease", "lease", given.lease);
-  add("--connections", "connections", given.connections);
-  add("--prefix", "prefix", given.prefix);
-  add("--rate", "load.rate", given.rate);
-  if (!given.rate.empty() && !job.arrives_by_rate()) {
-    set.insert(set.end(), {"load.loop=open", "load.think=0s"});
-  }
-  add_stages(set, given, job);
-  add_trace(set, given);
+  // A replay has no warm-up and lasts as long as the trace, unless other options say otherwise.
+  if (!given.trace.empty()) set.emplace_back("warmup=0s");
+  if (!given.trace.empty() || !given.speed.empty()) set.emplace_back("stop.duration=0s");
+  for (const option_setting& s : stated_settings(given))
+    set.push_back(setting_of(s.option, s.key, s.value));
+  if (!given.rate.empty()) add_arrivals(set, read_arrivals(given.rate), job, later);
+  add_stages(set, given, job, later);
   if (!given.clients.empty()) {
     const auto all = spread_clients(given.clients, job, later);
     set.insert(set.end(), all.begin(), all.end());
   }
   if (!given.duration.empty()) {
-    set.insert(set.end(), {"stop.samples=0", "stop.owner_changes=0"});
-    add("--duration", "stop.duration", in_seconds_if_bare(given.duration));
-    add("--duration", "stop.at_most", in_seconds_if_bare(given.duration));
+    set.insert(set.end(),
+               {"stop.samples=0", "stop.owner_changes=0",
+                setting_of("--duration", "stop.at_most", in_seconds_if_bare(given.duration))});
   }
   return set;
 }

@@ -29,12 +29,13 @@ std::vector<std::string> split_sweep_values(std::string_view list) {
 }
 
 std::vector<std::string> settings_at(const std::string& key, const std::string& value,
-                                     const job_template& job, const std::vector<std::string>& set) {
-  short_options given;
-  if (key == "clients") given.clients = value;
-  if (key == "rate") given.rate = value;
-  if (given == short_options{}) return {key + "=" + value};
-  return settings_of(given, job.draft(), set);
+                                     const job_template& job, const command_options& others) {
+  if (key == "clients") return settings_of({.clients = value}, job.draft(), others.set);
+  if (key != "rate") return {key + "=" + value};
+  // The other options may have chosen how attempts arrive.
+  config::job chosen = job.draft();
+  for (const std::string& setting : job.assignments(others, {})) config::apply_set(chosen, setting);
+  return settings_of({.rate = value}, chosen, others.set);
 }
 
 void check_sweep_key(const std::string& key) {
@@ -57,6 +58,7 @@ table_sweep read_sweep(const std::string& text, const job_template& job,
         "hold=1ms,5ms",
         most_sweep_values);
   }
+  job.check_values(given);
   table_sweep sweep{text.substr(0, equals), {}};
   check_sweep_key(sweep.key);
   for (const std::string& value : values) {
@@ -67,7 +69,7 @@ table_sweep read_sweep(const std::string& text, const job_template& job,
     }
     if (shown != value) shown += fmt::format(" ({})", sweep.points.size() + 1);
     try {
-      sweep.points.push_back({shown, settings_at(sweep.key, value, job, given.set)});
+      sweep.points.push_back({shown, settings_at(sweep.key, value, job, given)});
       job.resolve(given,
                   {.defaults = {"stop.duration=1s"}, .overrides = sweep.points.back().settings});
     } catch (const std::runtime_error& e) {
