@@ -15,11 +15,13 @@ lockmark_library(lm_runner OPTIMIZE Og
     execution/recorded_execution.cpp execution/traces.cpp execution/verdict_setup.cpp
     jobs/catalogue.cpp jobs/client_option.cpp jobs/job_difference.cpp jobs/job_template.cpp
     jobs/jobs.cpp jobs/limits.cpp jobs/lock_patterns.cpp jobs/options.cpp jobs/row_labels.cpp
-    jobs/run_names.cpp jobs/short_options.cpp live/live_report.cpp live/series_progress.cpp
+    jobs/run_names.cpp jobs/short_options.cpp jobs/unused_settings.cpp live/live_report.cpp
+    live/series_progress.cpp
     live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
     saving/junit_names.cpp saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
-    servers/machine.cpp servers/resolved_target.cpp servers/silent_targets.cpp
+    servers/lock_names.cpp servers/machine.cpp servers/resolved_target.cpp
+    servers/silent_targets.cpp
     ${agent_sources}
   USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
     lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string

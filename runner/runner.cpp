@@ -312,9 +312,9 @@ std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
   return best;
 }
 
-std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan,
-                                                         const std::string& target,
-                                                         const std::string& query) {
+std::optional<report::recorded_run> runner::run_isolated(
+    const planned_run& plan, const std::string& target, const std::string& query,
+    const std::vector<gate::threshold>& limits) {
   std::optional<report::recorded_run> run = resumed(plan);
   if (run) return run;
   start();
@@ -323,7 +323,9 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
   try {
     resolved_target& where = servers(target, inject::needs_of(plan.job));
     if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
-    executed done = measure(plan, where);
+    run_request request;
+    request.limits = limits;
+    executed done = measure(plan, where, std::move(request));
     if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
       clear_progress();
       print_message(
@@ -338,12 +340,16 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
   return run;
 }
 
-void runner::fail(const planned_run& plan, const std::string& why) {
+bool runner::prints_result_beside_messages() const {
+  return page_format(given_.output.format) == "text" && share_destination(stdout, stderr);
+}
+
+void runner::fail(const planned_run& plan, const std::string& why, bool is_in_result) {
   const std::string reason = without_logins(why);
   std::vector<failed_run>& failures = folder_.index().failures;
   clear_progress();
   // The rows of a table share their servers, so one reason can apply to dozens of them.
-  if (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0) {
+  if (!is_in_result && (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0)) {
     print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
   metrics_.add_unmeasured(plan.row, plan.scenario, reason);

@@ -83,9 +83,14 @@ class runner {
   // appended to their URL. Returns nothing if the run could not be made; see fail().
   std::optional<report::recorded_run> run_isolated(const planned_run& plan,
                                                    const std::string& target,
-                                                   const std::string& query = "");
+                                                   const std::string& query = "",
+                                                   const std::vector<gate::threshold>& limits = {});
   // Records and prints that a run could not be made. The command can continue with other runs.
-  void fail(const planned_run& plan, const std::string& why);
+  // It prints nothing if `is_in_result`.
+  void fail(const planned_run& plan, const std::string& why, bool is_in_result = false);
+  // Whether the result is text that will follow the messages, so that an error needs only one of
+  // the two places.
+  bool prints_result_beside_messages() const;
 
   // Replaces the progress line of each run by one bar for all of them.
   series_progress& use_progress_bar();

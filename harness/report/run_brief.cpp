@@ -104,8 +104,14 @@ class brief_entries {
 
   std::vector<screen_entry> select(const std::string& histogram) && {
     if (lost_its_server(run_)) {
-      // The timings, the errors and the blocked keys all follow from the loss.
-      entries_.push_back({"measurement", {"INCOMPLETE"}, tone::doubtful});
+      // The causes, the errors and the blocked keys all follow from the loss.
+      const bool has_attempts = row_.samples() > 0;
+      if (has_attempts) add_timings(histogram);
+      entries_.push_back(
+          {"measurement",
+           {has_attempts ? "INCOMPLETE: these results include the time without a server"
+                         : "INCOMPLETE"},
+           tone::doubtful});
       add_safety();
       copy("hang");
       if (has_notable_log(run_.content)) copy("logged");

@@ -11,8 +11,8 @@ namespace {
 void declare_sweep(CLI::App& app, capacity_options& g) {
   app.add_flag("--sweep", g.sweep,
                "also run a contention sweep, which varies the clients, keys and hold time and "
-               "takes several minutes (implied by --clients, --keys and --holds; in a comparison "
-               "of several locks, a single value of --clients or --keys does not imply it)");
+               "takes several minutes (implied by --holds, and by several values of --clients or "
+               "--keys)");
   app.add_flag("--no-sweep", g.no_sweep, "skip the contention sweep even if other options imply it")
       ->excludes("--sweep");
   app.add_option("--clients", g.client_counts,
@@ -57,6 +57,9 @@ void declare_capacity_options(CLI::App& app, capacity_options& g) {
       ->type_name("yes|LIMIT")
       ->take_all()
       ->allow_extra_args(false);
+  declare_each(
+      app, "--fail", g.failures, "LIMIT",
+      "the same as --require with the opposite condition, such as 'p99>20ms' (repeatable)");
   declare(app, "--pause", g.pause, "TIME",
           "longest pause or failover that a lock holder has to survive, such as a garbage "
           "collection; the planned lease or session timeout covers it");

@@ -15,8 +15,10 @@
 #include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -115,7 +117,9 @@ void remove_details(doctor_report& r) {
 
 int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
-  const config::job job = job_template(g.job).resolve(g);
+  const job_template source(g.job);
+  const config::job job = job_with_lock(c.known, source, g);
+  report_unused(unused_settings(source, g, job), false);
   preview_trace(job);
   const std::string target = target_for(g.required_target(), is_own_client(job.lock));
   doctor_report r = diagnose_target(c.known, resolve_target(target), job);

@@ -10,8 +10,8 @@ namespace lockmark::cli {
 command_action faults_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<fault_request>();
   app.add_option("scenarios", g->scenarios,
-                 "scenarios to run, given as names, glob patterns or all; omit this argument to "
-                 "list the scenarios")
+                 "scenarios to run, given as names, glob patterns, all, or job files with faults; "
+                 "omit this argument to list the scenarios")
       ->type_name("SCENARIO");
   app.add_option("--topologies", g->topologies,
                  "use only the topologies that match this glob pattern")
@@ -25,10 +25,12 @@ command_action faults_command(CLI::App& app, const context& c) {
   g->output.out = "runs/faults";
   declare_load_command(app, *g, how_many::several,
                        "folder for faults.html, faults.md, faults.json and the run folders");
+  declare_limits(app, g->limits);
   app.footer(
       "Exit status:\n"
       "  0  no safety violation was observed\n"
-      "  1  a lock had a safety violation (even an expected one) or was STUCK\n"
+      "  1  a lock had a safety violation (even an expected one), was STUCK,\n"
+      "     or missed a limit\n"
       "  2  usage error, or a run could not start\n"
       "  3  interrupted, or a run could not finish or did not inject its faults\n\n"
       "Examples:\n"

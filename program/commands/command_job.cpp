@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/redact.hpp"
 #include "program/commands/explain.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
@@ -11,6 +12,8 @@
 #include "runner/console/wrap.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/jobs/unused_settings.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -32,7 +35,7 @@ std::string list_of_jobs() {
   return is_terminal ? text + "\nFault scenarios: lockmark faults\n" : text;
 }
 
-int tell(const job_options& g) {
+int tell(const context& c, const job_options& g) {
   if (g.what == "list") {
     print_columns(list_of_jobs());
     return 0;
@@ -41,12 +44,14 @@ int tell(const job_options& g) {
     throw usage_error("job {}: a job name or file is required; see lockmark job list", g.what);
   const job_text found = find_job_text(g.job);
   if (g.what == "show" && g.set.empty() && g.load == short_options{} && g.lock_settings().empty()) {
-    print_result(found.yaml);
+    print_result(without_logins(found.yaml));
     return 0;
   }
-  const named_job job = {found.name, job_template(g.job).resolve(g)};
+  const job_template source(g.job);
+  const named_job job = {found.name, job_with_lock(c.known, source, g)};
+  report_unused(unused_settings(source, g, job.job), false);
   if (g.what == "show") {
-    print_result(config::print_job(job.job));
+    print_result(without_logins(config::print_job(job.job)));
   } else {
     preview_trace(job.job);
     print_columns(explained(job, idea_of(found.yaml)));
@@ -56,7 +61,7 @@ int tell(const job_options& g) {
 
 }  // namespace
 
-command_action job_command(CLI::App& app, const context&) {
+command_action job_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<job_options>();
   app.add_option("action", g->what,
                  "list the built-in jobs, show a job as YAML, or explain what a job does and how "
@@ -75,7 +80,7 @@ command_action job_command(CLI::App& app, const context&) {
       "Examples:\n"
       "  lockmark job show contended >my.yaml\n"
       "  lockmark job explain faults/holder_paused --hold 3s");
-  return checked_action(app, *g, [g] { return tell(*g); });
+  return checked_action(app, *g, [c, g] { return tell(c, *g); });
 }
 
 }  // namespace lockmark::cli

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -15,6 +16,7 @@
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
+#include "runner/clients/client_check.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
@@ -22,8 +24,10 @@
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/limits.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/runner.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/audit/slow_requests.hpp"
 
 namespace lockmark::cli {
@@ -95,12 +99,25 @@ void print_brief_run(const context& c, const executed& done) {
   }
 }
 
-// Says why the run ended early or with an error, unless the screen already shows the same text.
-void print_problem(const executed& done, const verdicts::verdict& v, bool shows_reason) {
-  std::string problem = report::has_failed_probe(done.written) ? "" : done.result.why;
-  if (problem.empty() && v.is() == verdicts::grade::error) problem = v.reason();
-  if (problem.empty() || (shows_reason && problem == v.reason())) return;
-  print_message("lockmark: " + problem);
+// Says why the run ended early or with an error, before its results. Returns whether it did.
+bool print_problem(const executed& done, const verdicts::verdict& v) {
+  if (report::has_failed_probe(done.written) || done.result.why.empty()) return false;
+  if (v.is() == verdicts::grade::undecided && done.result.why == v.reason() &&
+      share_destination(stdout, stderr))
+    return false;
+  print_message("lockmark: " + done.result.why);
+  return true;
+}
+
+// For text that follows the error itself.
+void shorten_error(nlohmann::ordered_json& content, const std::string& error) {
+  constexpr const char* shorter = "the run ended early";
+  content["run"]["why"] = content["run"]["short_why"] = shorter;
+  for (auto& reason : content.at("verdict").at("messages")) {
+    for (auto& value : reason.at("values")) {
+      if (value == error) value = shorter;
+    }
+  }
 }
 
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
@@ -111,11 +128,6 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
                                  : target_for(g.required_target(), is_own_client(plan.job.lock));
   runs.check(plan.job, target);
   check_limit_operations(limits, plan.job);
-  if (!g.load.duration.empty() && (!plan.job.stages.empty() || plan.job.burst > 0)) {
-    print_message(
-        fmt::format("lockmark: warning: --duration has no effect, because the job's {} it",
-                    plan.job.burst > 0 ? "burst sets" : "stages set"));
-  }
 
   run_request request;
   request.history = g.history;
@@ -137,27 +149,42 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   }
 
   const bool is_summary = g.output.format == "text" && is_brief(stdout, g.output.verbose);
-  if (!is_summary) print_run(c, g, done);
   const report::output result{.cases = {report::test_case_of(done.written)},
                               .obligations = report::row_of(done.written).obligations};
+  const verdicts::verdict v = verdicts::conclude(result.obligations);
+  const bool is_one_text = g.output.format == "text" && share_destination(stdout, stderr);
+  if (print_problem(done, v)) {
+    if (is_one_text) shorten_error(done.written.content, done.result.why);
+  } else if (v.is() == verdicts::grade::error && !is_one_text) {
+    print_message("lockmark: " + v.reason());
+  }
+  if (!is_summary) print_run(c, g, done);
   save_page(runs, done.folder, result);
-  print_problem(done, verdicts::conclude(result.obligations),
-                is_summary && is_brief(stderr, false));
   if (is_summary) print_brief_run(c, done);
   return g.output.format == "junit" ? runs.finish(result) : runs.finish_printed(result);
 }
 
 int run_one_job(const context& c, const run_options& g) {
   const job_template source = job_or_replay(g.job, g);
-  const planned_run plan{.row = source.name(), .scenario = source.name(), .job = source.resolve(g)};
+  const planned_run plan{
+      .row = source.name(), .scenario = source.name(), .job = job_with_lock(c.known, source, g)};
+  // A gate has checked the user's settings, and passes its own defaults with --set too.
+  const bool is_side_of_gate = std::getenv(dependency_memo_variable) != nullptr ||
+                               std::getenv(gate_channel::variable) != nullptr;
+  const auto check_settings = [&] {
+    if (!is_side_of_gate) report_unused(unused_settings(source, g, plan.job), g.output.quiet);
+  };
   if (g.explain) {
+    check_settings();
     preview_trace(plan.job);
     print_columns(explained({source.name(), plan.job}, idea_of(source.text().yaml)));
     return 0;
   }
   runner runs(c, g, "run", g.output.out);
-  return runs.conduct(source.name(), plan.job.lock.empty() ? "lockmark run" : plan.job.lock,
-                      [&] { return measure_run(c, g, runs, plan); });
+  return runs.conduct(source.name(), plan.job.lock.empty() ? "lockmark run" : plan.job.lock, [&] {
+    check_settings();
+    return measure_run(c, g, runs, plan);
+  });
 }
 
 }  // namespace

@@ -66,7 +66,8 @@ command_action table_command(CLI::App& app, const context& c) {
       app, *g, how_many::several,
       "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
   declare_limits(app, g->limits);
-  for (const char* limit : {"--fail", "--require"}) app.get_option(limit)->needs("--sweep");
+  // After --locks, which must go on taking several words.
+  app.add_option("jobs", g->jobs, "the same as --scenarios")->type_name("JOB");
   declare_table_outputs(app, *g);
   app.footer(
       "Exit status (the first that applies to any row or value of a sweep):\n"
@@ -76,6 +77,7 @@ command_action table_command(CLI::App& app, const context& c) {
       "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
+      "  lockmark table my.yaml --on local:redis --locks setnx,lua --require 'p99<200ms'\n"
       "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on local:redis --sweep hold=1ms,5ms --require 'p99<200ms'\n"

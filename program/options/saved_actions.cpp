@@ -55,7 +55,7 @@ class action_finder {
     if (name == "--set") check_setting(value);
     if (name == "--sweep") check_sweep(value);
     if (matches_any("--baseline --candidate", name)) check_side(value);
-    if (name.empty() || name == "--scenarios") check_job_file(value);
+    if (name.empty() || matches_any("--scenarios --locks", name)) check_job_file(value);
     if (matches_any("--launch --remote-program", name)) add("run", value);
     if (name == "--hosts") add("log in with ssh, and send the target's credentials to", value);
     if (name == "--listen") add("send the target's credentials to agents that join at", value);

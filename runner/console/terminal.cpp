@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -53,6 +54,12 @@ void print_message(const std::string& text) {
        wraps ? report::wrapped(text, width_of(stderr)) : std::vector{text}) {
     fmt::print(stderr, "{}\n", line);
   }
+}
+
+bool share_destination(std::FILE* one, std::FILE* other) {
+  struct stat first{}, second{};
+  return fstat(fileno(one), &first) == 0 && fstat(fileno(other), &second) == 0 &&
+         first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
 bool ask_yes_or_no(std::string_view question) {

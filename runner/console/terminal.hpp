@@ -37,6 +37,9 @@ bool ask_yes_or_no(std::string_view question);
 // Whether the stream gets only the answer. Pipes, files and --verbose get everything.
 bool is_brief(std::FILE* stream, bool verbose);
 
+// Whether both streams lead to the same terminal, pipe or file.
+bool share_destination(std::FILE* one, std::FILE* other);
+
 // The result in this format, with the width and colors of stdout.
 std::string rendered(const report::output& result, std::string_view format, bool verbose);
 

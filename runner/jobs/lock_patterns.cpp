@@ -24,22 +24,6 @@ void check_lock_patterns(const catalogue& known, const std::vector<std::string>&
   }
 }
 
-void warn_of_unused_locks(const command_options& given, const std::set<std::string>& tested) {
-  const auto warn = [](const std::string& name) {
-    print_message(
-        fmt::format("lockmark: {} is not tested, because it fits none of these targets "
-                    "and scenarios",
-                    printable(name)));
-  };
-  for (const std::string& pattern : given.locks) {
-    const auto matches = [&pattern](const std::string& name) { return matches_any(pattern, name); };
-    if (std::ranges::none_of(tested, matches)) warn(pattern);
-  }
-  for (const std::string& client : given.clients) {
-    if (!tested.contains(client)) warn(client);
-  }
-}
-
 void warn_of_unused_target(const std::string& name, const std::string& reason) {
   print_message(
       fmt::format("lockmark: the target {} is not tested, because {}", printable(name), reason));

@@ -32,6 +32,7 @@
 #include "runner/saving/junit_names.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/audit/audit_subject.hpp"
 #include "studies/audit/listing.hpp"
 #include "studies/audit/report/accepted.hpp"
@@ -160,7 +161,7 @@ class audit_progress {
 audit::audit_result audit_target(const context& c, const audit_options& g, const std::string& id,
                                  const std::filesystem::path& folder,
                                  const std::vector<audit::accepted_line>& accepted) {
-  config::job job = job_template("contended").resolve(g);
+  config::job job = job_with_lock(c.known, job_template("contended"), g);
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
       read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);

@@ -17,6 +17,7 @@
 #include "runner/console/terminal.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/capacity_rows.hpp"
 #include "studies/capacity/capacity_runs.hpp"
@@ -224,6 +225,11 @@ class capacity_command_run {
     adopt_declared_features(where, row.job.job, found.what);
     found.job = config::print_job(config::redacted(row.job.job));
     add_notes(found);
+    if (row.job.job.loop == config::loop_kind::open && row.job.job.trace_file.empty()) {
+      found.notes.emplace_back(
+          "The arrivals are evenly spaced, so they meet less often than random ones. For those, "
+          "use --set load.loop=poisson.");
+    }
     if (found.what.in_memory) runner_.log("lockmark: " + found.notes.front());
     capacity_runs& runs = made.emplace(runner_, where, row.job.name, settings_.objectives);
     capacity::study study(
@@ -316,8 +322,10 @@ int run_capacity(const context& c, capacity_options& g) {
   apply_single_values(g);
   runner runs(c, g, "capacity", g.output.out);
   runs.export_conclusion({metrics::add_capacity});
-  return runs.conduct("capacity", "search",
-                      [&] { return capacity_command_run(c, g, runs).conduct(); });
+  return runs.conduct("capacity", "search", [&] {
+    complete_lock_names(c.known, g.targets, g);
+    return capacity_command_run(c, g, runs).conduct();
+  });
 }
 
 }  // namespace lockmark::cli

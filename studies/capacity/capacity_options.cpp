@@ -4,6 +4,8 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/figures.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/jobs/job_template.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -48,6 +50,7 @@ void apply_requirement(const std::string& given, capacity::settings& s) {
   std::string text = config::folded(given);
   std::erase(text, ' ');
   if (text == "yes" || text == "true" || text == "answer=yes") return;
+  if (const auto equal = text.find("<="); equal != std::string::npos) text.erase(equal + 1, 1);
   const std::string name = text.substr(0, text.find_first_of("<>"));
   if (const report::figure* const known = report::find_figure(name))
     text.replace(0, name.size(), known->name);
@@ -72,6 +75,15 @@ void apply_requirement(const std::string& given, capacity::settings& s) {
       given);
 }
 
+// The requirement that a condition of --fail stands for.
+std::string opposite_of(std::string failure) {
+  const std::size_t sign = failure.find_first_of("<>");
+  if (sign == std::string::npos)
+    throw usage_error("--fail: expected a condition such as 'p99>20ms' or 'tps<500/s'");
+  failure[sign] = failure[sign] == '<' ? '>' : '<';
+  return failure;
+}
+
 }  // namespace
 
 capacity::settings capacity_settings(const capacity_options& g, std::size_t rows) {
@@ -86,21 +98,27 @@ capacity::settings capacity_settings(const capacity_options& g, std::size_t rows
     throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
   }
   set_budget(s, g, rows);
-  s.sizes_clients =
-      g.load.clients.empty() && std::ranges::none_of(g.set, [](const std::string& set) {
-        return set.starts_with("load.clients=") || set.starts_with("load.instances=");
-      });
+  const job_template source = job_or_replay(g.job, g);
+  const auto is_set = [&](const std::string& key) {
+    return source.file_sets(key) || std::ranges::count(g.set, key, key_in) > 0;
+  };
+  s.sizes_clients = g.load.clients.empty() && !is_set("load.clients") &&
+                    std::ranges::count(g.set, "load.instances", key_in) == 0;
+  s.sizes_backlog = !is_set("load.backlog");
   s.cell = time_of("--cell", g.cell);
   if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
   for (const std::string& requirement : g.required) apply_requirement(requirement, s);
+  for (const std::string& failure : g.failures) apply_requirement(opposite_of(failure), s);
   if (s.is_required && !s.wanted_per_s && g.load.trace.empty()) {
     throw usage_error("--require: there is no rate to require; add one, such as --want 500/s");
   }
   s.pause = value_of("--pause", config::parse_duration(g.pause));
-  // In a comparison, a single value describes the workload and asks for no sweep.
-  const std::size_t plain_values = rows > 1 ? 1 : 0;
-  s.sweeps = !g.no_sweep && (g.sweep || g.client_counts.size() > plain_values ||
-                             g.keys.size() > plain_values || !g.holds.empty());
+  // A single value describes the workload and asks for no sweep.
+  s.sweeps = !g.no_sweep &&
+             (g.sweep || g.client_counts.size() > 1 || g.keys.size() > 1 || !g.holds.empty());
+  if (g.no_sweep && (g.client_counts.size() > 1 || g.keys.size() > 1 || !g.holds.empty())) {
+    print_message("lockmark: not using the values for the sweep, because of --no-sweep");
+  }
   s.clients = g.client_counts.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.client_counts;
   for (const std::string& k : g.keys) {
     s.keys.push_back(value_of("--keys", config::parse_key_choice(k)));

@@ -16,6 +16,7 @@ struct capacity_options : command_options {
   std::vector<std::string> slos;
   std::string want;
   std::vector<std::string> required;
+  std::vector<std::string> failures;  // --fail
   std::string pause = config::print_duration(capacity::usual_pause);
   std::string probe = config::print_duration(capacity::usual_probe);
   std::string probe_at_most;

@@ -1,6 +1,7 @@
 #include "studies/capacity/capacity_rows.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "harness/base/glob.hpp"
@@ -11,10 +12,23 @@
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/lock_patterns.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 
 namespace lockmark::cli {
 namespace {
+
+constexpr std::string_view search_chooses_load =
+    "a capacity search chooses its own rates and lengths (see --want and --budget)";
+// The last entry applies only to a trace.
+constexpr std::array replaced_by_search{
+    replaced_keys{"load.rate load.stages.* stop.duration stop.at_most", search_chooses_load},
+    replaced_keys{"stop.samples stop.owner_changes load.cycles load.think", search_chooses_load,
+                  "0 0s"},
+    replaced_keys{"load.loop", search_chooses_load, "open poisson"},
+    replaced_keys{"floor", "a capacity search does not measure lockmark's own overhead", "0s"},
+    replaced_keys{"warmup", "a capacity search repeats a part of the trace without one", "0s"}};
 
 struct lock_choice {
   std::string name;  // as the user wrote it; empty for the job's lock or the usual one
@@ -97,18 +111,25 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
     for (const lock_choice& choice : fitting) {
       tested.insert(choice.name);
       const std::string shown = config::redacted_argument(target);
+      config::job job = source.resolve(g, {.defaults = choice.settings});
+      job.lock = full_lock_name(known, job.lock, target);
       rows.push_back({.target = target,
                       .label = choice.name.empty() ? shown : choice.name + " on " + shown,
-                      .job = {source.name(), source.resolve(g, {.defaults = choice.settings})}});
+                      .job = {source.name(), std::move(job)}});
     }
   }
   for (const lock_choice& choice : choices) {
     const bool is_named =
         std::ranges::count(g.locks, choice.name) + std::ranges::count(g.clients, choice.name) > 0;
     if (!is_named || tested.contains(choice.name)) continue;
-    throw usage_error("{} runs on none of these targets; see lockmark list", choice.name);
+    throw usage_error("{} runs on none of these targets; {}", choice.name,
+                      needed_target(known.lock(choice.lock)));
   }
-  warn_of_unused_locks(g, tested);
+  warn_of_unused_locks(known, g, g.targets, tested);
+  const config::job& first = rows.front().job.job;
+  const auto replaced = std::span(replaced_by_search)
+                            .first(replaced_by_search.size() - (first.trace_file.empty() ? 1 : 0));
+  report_unused(unused_settings(source, g, first, {}, replaced), g.output.quiet);
   return rows;
 }
 

@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 
 #include "deploy/inject/fault_needs.hpp"
 #include "deploy/local/topology.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/backends.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
@@ -16,6 +18,7 @@
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/lock_patterns.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/servers/any_server.hpp"
 #include "workloads/fault_catalogue.hpp"
 
@@ -97,6 +100,11 @@ std::vector<fault_subject> fault_subjects(const catalogue& known, const fault_re
   return all;
 }
 
+bool is_own_scenario(const std::string& name) {
+  return names_a_job(name) &&
+         std::ranges::count(workloads::fault_catalogue(), name, &workloads::scenario::name) == 0;
+}
+
 class fault_selector {
  public:
   fault_selector(const catalogue& known, const fault_request& wanted)
@@ -108,17 +116,12 @@ class fault_selector {
     std::erase_if(targets,
                   [this](const fault_target& t) { return !t.matches(wanted_.topologies); });
     for (const workloads::scenario& s : workloads::fault_catalogue()) {
-      if (!is_wanted(s)) continue;
-      const job_template job(fmt::format("faults/{}", s.name));
-      for (const fault_target& t : targets) {
-        if (!matches_any(s.topologies, t.topology)) continue;
-        if (!t.is_local() && inject::needs_of(job.draft()).own_servers) {
-          unsafe_[t.name].emplace(s.name);
-          continue;
-        }
-        for (const fault_subject& subject : subjects_) add_trials(s, job, subject, t);
-      }
+      if (is_wanted(s)) add_scenario(s, job_template(fmt::format("faults/{}", s.name)), targets);
     }
+    for (const std::string& name : wanted_.scenarios) {
+      if (is_own_scenario(name)) add_own_scenario(job_template(name), targets);
+    }
+    report_unused(unused_, wanted_.output.quiet);
     if (found_.trials.empty() && refusal_) std::rethrow_exception(refusal_);
     const bool has_own_client = std::ranges::any_of(
         subjects_, [](const fault_subject& s) { return is_own_client(s.lock->name); });
@@ -141,6 +144,36 @@ class fault_selector {
   }
 
  private:
+  void add_scenario(const workloads::scenario& s, const job_template& job,
+                    const std::vector<fault_target>& targets) {
+    config::job only_faults = job.draft();
+    only_faults.rtt = {};  // a proxy adds it on any target
+    for (const fault_target& t : targets) {
+      if (!matches_any(s.topologies, t.topology)) continue;
+      if (!t.is_local() && inject::needs_of(only_faults).own_servers) {
+        unsafe_[t.name].emplace(s.name);
+        continue;
+      }
+      for (const fault_subject& subject : subjects_) add_trials(s, job, subject, t);
+    }
+  }
+
+  // A job runs on the chosen targets, or else on one server of each kind.
+  void add_own_scenario(const job_template& job, const std::vector<fault_target>& targets) {
+    const config::job whole = job.resolve(wanted_, {});
+    if (whole.faults.empty()) {
+      throw usage_error("the job {} has no faults; use lockmark run or lockmark table", job.name());
+    }
+    const bool chose_locks = !wanted_.locks.empty() || !wanted_.clients.empty();
+    const std::string locks =
+        chose_locks || whole.lock.empty() ? "*" : fmt::format("{0} */{0}", whole.lock);
+    const std::string topologies = chosen_fault_targets(wanted_).empty()
+                                       ? joined(backends::each<&backend::fault_topologies>, {}, " ")
+                                       : "*";
+    add_scenario({own_names_.emplace_back(job.name()), locks, {}, topologies, "", ""}, job,
+                 targets);
+  }
+
   void report_if_unused(const fault_target& t) {
     if (std::ranges::count(found_.trials, t.target, &fault_trial::target) > 0) return;
     check_local_name(t.target);
@@ -186,6 +219,9 @@ class fault_selector {
                                t.target,
                                std::string(s.query),
                                t.label});
+      if (i > 0) continue;
+      std::ranges::move(unused_settings(job, wanted_, found_.trials.back().plan.job),
+                        std::back_inserter(unused_));
     }
   }
 
@@ -237,6 +273,8 @@ class fault_selector {
   const fault_request& wanted_;
   const std::vector<fault_subject> subjects_;
   fault_selection found_;
+  std::deque<std::string> own_names_;  // of the jobs among the scenarios
+  std::vector<unused_setting> unused_;
   std::set<subject_and_scenario> chosen_;
   std::map<subject_and_scenario, features> lacking_;
   std::map<std::string, std::set<std::string>> unsafe_;  // the scenarios that each target skips
@@ -247,6 +285,15 @@ class fault_selector {
 };
 
 }  // namespace
+
+std::vector<std::string> chosen_fault_targets(const fault_request& wanted) {
+  if (!wanted.targets.empty() || wanted.topologies == "*") return wanted.targets;
+  std::vector<std::string> all;
+  for (const fault_target& t : fault_targets(wanted)) {
+    if (t.matches(wanted.topologies)) all.push_back(t.target);
+  }
+  return all;
+}
 
 fault_selection select_faults(const catalogue& known, const fault_request& wanted) {
   return fault_selector(known, wanted).select();

@@ -6,15 +6,17 @@
 #include <vector>
 
 #include "runner/jobs/catalogue.hpp"
+#include "runner/jobs/limits.hpp"
 #include "runner/jobs/options.hpp"
 #include "runner/runner.hpp"
 
 namespace lockmark::cli {
 
 struct fault_request : command_options {
-  std::vector<std::string> scenarios;  // names and globs
+  std::vector<std::string> scenarios;  // names, globs and jobs with faults
   std::string topologies = "*";
   std::uint64_t repeat = 1;
+  limit_texts limits;
 };
 
 struct fault_trial {
@@ -28,6 +30,9 @@ struct fault_selection {
   std::vector<fault_trial> trials;
   std::vector<std::string> skipped;  // "LOCK OR TARGET: SCENARIO, SCENARIO: reason"
 };
+
+// The targets that --on or --topologies select. Empty if neither was given.
+std::vector<std::string> chosen_fault_targets(const fault_request& wanted);
 
 // External clients take part only if --locks or --client names them. The user's adapter is started
 // once for each kind of server, to learn its features. Scenarios that act on a server run only on

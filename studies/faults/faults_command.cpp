@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "harness/base/files.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/faults/fault_selection.hpp"
 #include "workloads/fault_catalogue.hpp"
@@ -39,7 +41,7 @@ void check_names(const fault_request& g) {
   const auto known = known_scenarios();
   for (const std::string& name : g.scenarios) {
     const auto is_one = [&](std::string_view one) { return matches_any(name, one); };
-    if (name == "all" || std::ranges::any_of(known, is_one)) continue;
+    if (name == "all" || std::ranges::any_of(known, is_one) || names_a_job(name)) continue;
     throw usage_error("unknown scenario \"{}\"; choose from {}", name, joined(known));
   }
 }
@@ -65,12 +67,14 @@ int print_scenarios() {
 }
 
 // Refuses a selection in which no run is possible, and records the jobs and targets.
-void check_trials(const fault_request& g, const std::vector<fault_trial>& trials, runner& runs) {
+void check_trials(const catalogue& known, const fault_request& g,
+                  const std::vector<fault_trial>& trials, runner& runs) {
   if (trials.empty()) {
     throw usage_error(
-        "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"{}",
+        "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"{}; {}",
         g.locks.empty() ? "*" : joined(g.locks), g.topologies,
-        g.targets.empty() ? "" : " on this target");
+        g.targets.empty() ? "" : " on this target",
+        needed_targets(known, g.locks, chosen_fault_targets(g)));
   }
   std::exception_ptr first_problem;
   bool can_run = false;
@@ -91,7 +95,7 @@ void check_trials(const fault_request& g, const std::vector<fault_trial>& trials
   }
   if (!can_run) std::rethrow_exception(first_problem);
   runs.folder().require_failed_rows(rows);
-  warn_of_unused_locks(g, tested);
+  warn_of_unused_locks(known, g, chosen_fault_targets(g), tested);
 }
 
 report::output save_matrix(const std::vector<report::recorded_run>& made,
@@ -108,15 +112,20 @@ report::output save_matrix(const std::vector<report::recorded_run>& made,
   return result;
 }
 
-int run_scenarios(const context& c, const fault_request& g, runner& runs) {
+int run_scenarios(const context& c, fault_request g, runner& runs) {
+  for (std::string& name : g.scenarios) {
+    if (name.starts_with("faults/") && !has_file(name)) name.erase(0, name.find('/') + 1);
+  }
   check_names(g);
+  complete_lock_names(c.known, chosen_fault_targets(g), g);
+  const std::vector<gate::threshold> limits = read_limits(g.limits);
   check_lock_patterns(c.known, g.locks);
   runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
   if (trials.empty() || !is_brief(stderr, g.output.verbose)) {
     for (const std::string& line : skipped) print_message("skipped for " + printable(line));
   }
-  check_trials(g, trials, runs);
+  check_trials(c.known, g, trials, runs);
   series_progress& progress = runs.use_progress_bar();
   progress.set_runs_in_all(trials.size());
   std::vector<report::recorded_run> made;
@@ -125,7 +134,7 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
     auto run = runs.resumed(t.plan);
     const bool is_new = !run;
     if (is_new && !t.label.empty()) runs.servers(t.target, {}).topology = t.label;
-    if (is_new) run = runs.run_isolated(t.plan, t.target, t.query);
+    if (is_new) run = runs.run_isolated(t.plan, t.target, t.query, limits);
     progress.count_run(is_new && run);
     if (!run) continue;
     made.push_back(std::move(*run));

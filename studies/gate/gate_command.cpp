@@ -17,10 +17,13 @@
 #include "harness/limits/threshold_check.hpp"
 #include "harness/result/result_json.hpp"
 #include "runner/console/output_file.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/jobs/lock_patterns.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/saving/junit_names.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
 #include "studies/gate/bench/stored_baseline.hpp"
 #include "studies/gate/bench/user_commit.hpp"
@@ -112,6 +115,8 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
       throw usage_error(
           "--block: each block of this job is one burst; for longer blocks, raise load.burst");
     }
+    if (!common_job(g, plan).stages.empty())
+      throw usage_error("--block: has no effect, because load.stages sets the length of a block");
     const auto block = config::parse_duration(g.block);
     if (!block) throw usage_error("--block: {}", block.error().sentence);
     if (*block < 500ms) throw usage_error("--block: must be at least 500ms");
@@ -178,6 +183,7 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts,
 void add_cooldown(gate_plan& plan) {
   if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
   if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front().run).cooldown) return;
+  if (plan.job.file_sets("cooldown")) return;
   for (gate_side* side : {&plan.baseline, &plan.candidate}) {
     side->set.insert(side->set.begin(), "cooldown=true");
   }
@@ -199,8 +205,14 @@ std::vector<std::string> common_settings(const gate_options& g, const gate_plan&
   job_changes changes{.defaults = stop_settings(g, plan)};
   // A trace would replace the length that --block sets.
   if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
-  changes.defaults.insert(changes.defaults.end(),
-                          {"warmup=" + config::print_duration(warmup_of(g, plan)), "floor=50ms"});
+  // The user's own warm-up applies, unless stored runs had another one.
+  const bool keeps_warmup =
+      plan.job.file_sets("warmup") &&
+      (plan.stored.empty() ||
+       job_of_stored_run(plan.stored.front().run).warmup == plan.job.draft().warmup);
+  if (!keeps_warmup)
+    changes.defaults.push_back("warmup=" + config::print_duration(warmup_of(g, plan)));
+  if (!plan.job.file_sets("floor")) changes.defaults.emplace_back("floor=50ms");
   std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
   return plan.job.assignments(without_seed, changes);
 }
@@ -216,7 +228,24 @@ void choose_processes(gate_options& g, gate_plan& plan) {
   plan.agents = agent_arguments(std::exchange(g.agents, {}));
 }
 
-gate_plan plan_of(gate_options& g) {
+// Completes the name of each side's lock, and reports the settings that a side would not use.
+void complete_sides(const catalogue& known, const gate_options& g, gate_plan& plan) {
+  std::vector<unused_setting> unused;
+  for (gate_side* side : {&plan.baseline, &plan.candidate}) {
+    if (side == &plan.baseline && !plan.stored.empty()) continue;
+    const config::job job = plan.job.resolve({}, {.defaults = side->set});
+    if (const std::string lock = full_lock_name(known, job.lock, side->target); lock != job.lock) {
+      std::erase_if(side->set, [](const std::string& s) { return key_in(s) == "lock"; });
+      side->set.push_back("lock=" + lock);
+    }
+    std::ranges::move(unused_settings(plan.job, g, job, {"--" + side->name, side->own_set}, {},
+                                      "the gate chooses the length of its blocks (see --block)"),
+                      std::back_inserter(unused));
+  }
+  report_unused(unused, g.output.quiet);
+}
+
+gate_plan plan_of(const catalogue& known, gate_options& g) {
   if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
     throw usage_error(
         "nothing to compare; describe the two sides, as in --baseline on=redis://old --candidate "
@@ -227,6 +256,7 @@ gate_plan plan_of(gate_options& g) {
   }
   for (std::string& name : g.compared) name = gate::released_name(name);
   gate_plan plan{.job = job_or_replay(g.job, g)};
+  plan.job.check_values(g);
   gate_side common;
   common.program = this_lockmark;
   common.target = g.target();
@@ -249,6 +279,9 @@ gate_plan plan_of(gate_options& g) {
     warn_of_unused_target(config::redacted_argument(g.target()), "on= replaces it on every side");
   }
   add_cooldown(plan);
+  complete_sides(known, g, plan);
+  plan.may_cut_blocks = std::ranges::count(g.set, "stop.at_most", key_in) == 0 &&
+                        std::ranges::count(plan.candidate.own_set, "stop.at_most", key_in) == 0;
   choose_processes(g, plan);
   const config::job job = plan.job.resolve({}, {.defaults = plan.candidate.set});
   for (const std::string& name : g.compared) {
@@ -260,7 +293,8 @@ gate_plan plan_of(gate_options& g) {
   if ((g.quick || is_small_burst) && g.compared.empty())
     plan.left_out = {"acquire_p99", "operation_p99"};
   plan.tolerated = tolerances(g.tolerated, job);
-  plan.seed = seed_option(g).value_or(std::random_device{}());
+  plan.seed = seed_option(g).value_or(plan.job.file_sets("seed") ? plan.job.draft().seed
+                                                                 : std::random_device{}());
   return plan;
 }
 
@@ -309,7 +343,7 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
   }
   if (!g.history.empty()) append(g.history, "");
   if (otava) check_input_size(g.history, max_result_bytes);
-  gate_plan plan = plan_of(g);
+  gate_plan plan = plan_of(c.known, g);
   if (!runs.host().starts_processes()) plan.in_process = true;
   label_hidden_sides(g, plan, runs.folder().index());
   // A resumed session needs the same order of the sides.
@@ -317,7 +351,8 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
     runs.folder().index().options.push_back(fmt::format("--seed={}", plan.seed));
   }
   gate_bench bench(std::move(plan), runs);
-  if (runs.folder().earlier_status()) {
+  // Status 2 means that an error ended the session.
+  if (runs.folder().earlier_status().value_or(2) != 2) {
     return runs.finish(open_result(c, {"gate", runs.folder().path() / "gate.json"}, open_gate));
   }
   gate::outcome o = bench.measure();
@@ -327,6 +362,10 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
     runs.save(fmt::format("gate.{}", format), report::render(result, format));
   }
   runs.save_report(result);
+  if (const std::optional<std::string>& error = bench.error()) {
+    if (!runs.prints_result_beside_messages()) print_message("lockmark: " + *error);
+    return runs.finish(result);  // without exports, which others would take for a measurement
+  }
   runs.save("benchmark.json", gate::benchmark_action_json(o));
   runs.save("bencher.json", gate::bencher_json(o, g.bmf_version));
   if (benchmark) benchmark.write(gate::benchmark_action_json(o));

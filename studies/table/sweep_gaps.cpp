@@ -18,6 +18,11 @@ void note_missing_runs(recorded_row& row, std::uint64_t planned) {
   row.runs.rbegin()->second.obligations.leave_open(kind::completed, why, "interrupted");
 }
 
+bool has_limits(const recorded_row& row) {
+  return !row.runs.empty() &&
+         !row.runs.begin()->second.obligations.only({kind::limit}).all().empty();
+}
+
 // A single run passes despite host noise if it meets its limits. A table shows a row without a
 // valid run as INVALID, so its verdict must agree.
 void note_invalid_timings(recorded_row& row) {
@@ -58,7 +63,12 @@ bool has_row(const table_record& table, const recorded_row& sibling, const std::
 }  // namespace
 
 table_record with_sweep_gaps(table_record table) {
-  if (table.sweep_key.empty()) return table;
+  if (table.sweep_key.empty()) {
+    for (recorded_row& row : table.rows) {
+      if (has_limits(row)) note_invalid_timings(row);
+    }
+    return table;
+  }
   std::erase_if(table.rows, has_no_result);
   for (recorded_row& row : table.rows) {
     note_missing_runs(row, table.repeats);

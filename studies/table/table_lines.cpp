@@ -59,6 +59,12 @@ bool can_write(const config::job& job, const lock_kind& lock) {
 
 bool wanted(const table_options& g, const lock_kind& lock, const config::job& job) {
   if (lock.rows == row_place::only_rows && !job.writes()) return false;
+  // The job's own lock joins the usual ones, unless it has options that they may lack.
+  if (!job.lock.empty() && g.locks.empty() && g.clients.empty()) {
+    const bool is_own = lock.name == job.lock ||
+                        (lock.name.ends_with("/" + job.lock) && backend_of(lock.name) != "exec");
+    if (is_own || !job.options.empty()) return is_own;
+  }
   if (job.writes() && g.locks.empty() && !can_write(job, lock)) return false;
   if (const auto usual = strategies_for(g, job, lock.name); !usual.empty() && !g.full) {
     return job.write == config::write_mode::fenced || std::ranges::count(usual, lock.name) > 0;
@@ -240,6 +246,20 @@ std::vector<named_target> read_targets(const table_options& g) {
   }
   std::erase_if(all, [&](const named_target& t) { return !wanted(g, t.name); });
   if (all.empty()) throw usage_error("--topologies: no target matches");
+  return all;
+}
+
+std::vector<std::string> chosen_targets(const table_options& g) {
+  std::vector<std::string> all = g.targets;
+  if (!g.targets_file.empty()) {
+    for (const named_target& t : read_targets_file(g.targets_file)) {
+      if (wanted(g, t.name)) all.push_back(t.target);
+    }
+  }
+  if (!all.empty() || g.topologies.empty()) return all;
+  for (const local::topology& t : local::topologies()) {
+    if (wanted(g, t.name)) all.push_back("local:" + t.name);
+  }
   return all;
 }
 

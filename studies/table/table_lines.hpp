@@ -22,11 +22,12 @@ struct table_options : command_options {
   bool full = false;
   std::string preset;  // "topologies" or empty
   std::string sweep_text;
-  table_sweep sweep;                          // read from `sweep_text`
-  limit_texts limits;                         // only with a sweep
+  table_sweep sweep;  // read from `sweep_text`
+  limit_texts limits;
   std::uint64_t repeats = 0;                  // 0: as the depth has it
   std::vector<std::string> topologies;        // empty: those of the chosen depth
   std::vector<std::string> scenarios;         // empty: those of the chosen depth
+  std::vector<std::string> jobs;              // the arguments, which are added to `scenarios`
   std::vector<chosen_client> chosen_clients;  // read from `clients`
   std::string targets_file;
   std::string
@@ -71,6 +72,8 @@ struct table_line {
 
 // Throws usage_error if there are none, or a target cannot be read.
 std::vector<named_target> read_targets(const table_options& g);
+// The targets that the user has chosen, without any warning. Empty for the default ones.
+std::vector<std::string> chosen_targets(const table_options& g);
 // The job's resource.target, or else the first target that can store rows, or else a local one if
 // all targets are local. Empty if no scenario writes.
 std::string choose_database(const table_options& g);

@@ -11,8 +11,10 @@
 #include "harness/base/redact.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
+#include "runner/jobs/unused_settings.hpp"
 #include "runner/next_step.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "studies/table/peak_search.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/saved_table.hpp"
@@ -49,7 +51,12 @@ recorded_row blank_row(const named_target& t, const table_line& l) {
 }
 
 // Fills in the options that depend on others.
-void complete_options(table_options& g) {
+void complete_options(const catalogue& known, table_options& g) {
+  // --locks takes several words, and so also the jobs that follow it.
+  std::ranges::copy_if(g.locks, std::back_inserter(g.scenarios), names_a_job);
+  std::erase_if(g.locks, names_a_job);
+  std::ranges::copy(g.jobs, std::back_inserter(g.scenarios));
+  complete_lock_names(known, chosen_targets(g), g);
   g.chosen_clients = read_clients(g.clients);
   if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
   if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
@@ -58,6 +65,32 @@ void complete_options(table_options& g) {
   }
   if (!g.sweep_text.empty()) g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
   g.database = choose_database(g);
+}
+
+std::vector<unused_setting> unused_in(const table_options& g, const table_line& l,
+                                      const config::job& job) {
+  const partial_settings swept{"--sweep",
+                               l.point == nullptr ? std::vector<std::string>{} : l.point->settings};
+  std::vector<unused_setting> all =
+      unused_settings(g.job(l.scenario), g, job, swept, {}, "the table chooses it");
+  for (unused_setting& s : all) {
+    if (scenarios_of(g).size() > 1) s.reason += fmt::format(" (in {})", l.title());
+  }
+  return all;
+}
+
+// A setting is an error only if no row has it.
+std::vector<unused_setting> of_all_rows(const std::vector<std::vector<unused_setting>>& rows) {
+  std::vector<unused_setting> all;
+  for (const std::vector<unused_setting>& row : rows) {
+    for (unused_setting s : row) {
+      s.is_error = s.is_error && std::ranges::all_of(rows, [&s](const auto& other) {
+                     return std::ranges::count(other, s.source, &unused_setting::source) > 0;
+                   });
+      if (std::ranges::count(all, s) == 0) all.push_back(std::move(s));
+    }
+  }
+  return all;
 }
 
 bool can_be_paused(const context& c, const std::string& lock) {
@@ -88,13 +121,26 @@ int table_maker::make() {
   plan();
   check_rows();
   runner_.start();
+  try {
+    measure_all();
+  } catch (const std::runtime_error& e) {
+    const auto has_runs = [](const recorded_row& row) { return !row.runs.empty(); };
+    if (std::ranges::none_of(table_.rows, has_runs)) throw;
+    const std::string error = without_logins(e.what());
+    runner_.ledger().note_error(error);
+    runner_.clear_progress();
+    if (!runner_.prints_result_beside_messages()) print_message("lockmark: " + error);
+  }
+  return finish();
+}
+
+void table_maker::measure_all() {
   // Idle servers on the same machine take a little CPU time from the others.
   const std::size_t at_once = given_.full || !given_.preset.empty() ? 1 : targets_.size();
   for (std::size_t i = 0; i < targets_.size() && !runner::is_interrupted(); i += at_once) {
     measure_group(std::span(targets_).subspan(i, at_once));
     runner_.stop_servers();
   }
-  return finish();
 }
 
 std::vector<table_line> table_maker::lines(const named_target& t, std::string_view form) const {
@@ -142,7 +188,8 @@ void table_maker::plan() {
     return is_unused;
   });
   if (targets_.empty()) {
-    throw usage_error("no lock matches --locks on these topologies; see lockmark list");
+    throw usage_error("no lock matches --locks on these topologies; {}",
+                      needed_targets(context_.known, given_.locks, chosen_targets(given_)));
   }
   for (const named_target& t : targets_) folder.record_target(t.name, t.target);
 }
@@ -153,6 +200,7 @@ void table_maker::check_rows() {
   bool can_run = false;
   std::set<std::string> row_names;
   std::set<std::string> lock_names;
+  std::vector<std::vector<unused_setting>> unused;
   for (const named_target& t : targets_) {
     const std::string form = expected_form(t.target);
     for (const table_line& l : lines(t, form)) {
@@ -166,6 +214,7 @@ void table_maker::check_rows() {
       lock_names.insert({row.lock, l.lock_name()});
       const config::job job = job_of(given_, l, form, 1);
       needs_.add(inject::needs_of(job));
+      if (l.write.empty() && l.option.empty()) unused.push_back(unused_in(given_, l, job));
       try {
         if (!can_run) runner_.check(job, t.target);
         can_run = true;
@@ -174,9 +223,10 @@ void table_maker::check_rows() {
       }
     }
   }
+  report_unused(of_all_rows(unused), given_.output.quiet);
   if (!can_run && first_problem) std::rethrow_exception(first_problem);
   runner_.folder().require_failed_rows(row_names);
-  warn_of_unused_locks(given_, lock_names);
+  warn_of_unused_locks(context_.known, given_, chosen_targets(given_), lock_names);
 }
 
 table_maker::active_row& table_maker::add_row(const named_target& t, const table_line& l,
@@ -272,7 +322,7 @@ executed table_maker::run_on_warm_servers(const active_row& row, const planned_r
     warm_servers(context_, row.of, *row.where, progress_);
   }
   run_request request;
-  request.limits = limits_;
+  if (!plan.is_trial) request.limits = limits_;
   return runner_.measure(plan, *row.where, std::move(request));
 }
 
@@ -303,7 +353,7 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
     }
     if (!done) done = run_on_warm_servers(row, plan);
     row.record->add(repetition, done->written);
-    if (!done->result.why.empty()) {
+    if (!done->result.why.empty() && !runner_.prints_result_beside_messages()) {
       runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done->result.why));
     }
     if (runner_.is_time_to_save()) save(false);
@@ -332,7 +382,8 @@ std::optional<double> table_maker::capacity_of(const active_row& row) const {
 
 void table_maker::fail(active_row& row, const std::string& why) {
   row.record->failure = without_logins(why);
-  runner_.fail({.row = row.record->name(), .scenario = row.of.title(), .job = {}}, why);
+  runner_.fail({.row = row.record->name(), .scenario = row.of.title(), .job = {}}, why,
+               runner_.prints_result_beside_messages());
 }
 
 void table_maker::save(bool has_ended) {
@@ -375,7 +426,7 @@ int table_maker::finish() {
 int run_table(const context& c, table_options& g) {
   runner runs(c, g, "table", g.output.out);
   return runs.conduct("", "lockmark table", [&] {
-    complete_options(g);
+    complete_options(c.known, g);
     return table_maker(c, g, runs).make();
   });
 }

@@ -41,6 +41,7 @@ class table_maker {
   void check_rows();
   active_row& add_row(const named_target& t, const table_line& l, resolved_target* where);
   std::vector<active_row*> start_servers(const named_target& t);
+  void measure_all();
   void measure_group(std::span<const named_target> group);
   // Returns false if the run was resumed or skipped.
   bool measure(active_row& row, std::uint64_t repetition);

@@ -298,7 +298,8 @@ config::job study::search_job(const config::job& like, double rate_per_s, double
   job.floor = 0s;
   // A full backlog would hide how long attempts wait.
   const auto waiting = static_cast<std::uint64_t>(of.saturated.per_s.value * to_seconds(job.wait));
-  job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
+  if (settings_.sizes_backlog)
+    job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
   return job;
 }
 

@@ -25,6 +25,7 @@ struct settings {
   bool is_budget_total = false;    // it covers everything except the sweep
   duration longest_budget{};       // if the objectives need more attempts than `budget` allows
   bool sizes_clients = true;
+  bool sizes_backlog = true;
   duration cell{};  // length of each run of the sweep; calibration runs take half as long
   std::optional<double> wanted_per_s;  // nothing: the rate of a trace, or else the confirmed rate
   bool is_required = false;

@@ -54,13 +54,14 @@ void study::sweep_cell(std::uint64_t clients, const config::key_choice& keys,
   handoffs.merge(o.self_reacquire);
   c.granted_per_s = granted_figure(o);
   c.hold_s = moments_of(o.hold).mean_s;
-  c.handoff_s = moments_of(handoffs).mean_s;
   const auto equal = equal_keys(keys, clients);
-  if (equal && !found_.what.optimistic && c.hold_s + c.handoff_s > 0) {
-    // With idle keys, hand-offs measure how long nobody wanted them.
+  // A key that nobody waits for is idle between two holds, which is no hand-off.
+  const bool has_waiters = clients > 1 && keys.kind != config::key_choice::shape::own;
+  const bool are_keys_busy = equal && static_cast<double>(clients) > *equal;
+  if (has_waiters) c.handoff_s = moments_of(are_keys_busy ? handoffs : o.transfer).mean_s;
+  if (equal && !found_.what.optimistic && c.hold_s + moments_of(handoffs).mean_s > 0) {
     const auto all = static_cast<double>(clients);
-    const bool idle_keys = all < *equal;
-    const double between_holds = idle_keys ? found_.base->lone_wait.value : c.handoff_s;
+    const double between_holds = are_keys_busy ? c.handoff_s : found_.base->lone_wait.value;
     c.bound_per_s = std::min(all, *equal) / (c.hold_s + between_holds);
     if (all > *equal) c.open = random_arrivals(closed, *equal, o);
   }

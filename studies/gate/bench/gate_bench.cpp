@@ -6,6 +6,7 @@
 
 #include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
@@ -23,7 +24,7 @@ constexpr const char* interrupted_text = "the gate was interrupted before it rea
 
 // The reasons of a gate name whatever kept it from passing, and its notes name the reservations.
 void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
-  o.checks = checks.obligations();
+  o.checks.add(checks.obligations());
   o.baseline_errors = checks.errors().baseline();
   o.candidate_errors = checks.errors().candidate();
   o.resources = checks.resources().result();
@@ -112,9 +113,9 @@ void gate_bench::start(used_side& side) {
   std::vector<std::string> environment = settings_environment(*side.where);
   if (const resolved_target* const rows = runner_.resource_for(side.job.job, *side.where))
     environment.push_back(fmt::format("{}={}", resource_variable, rows->url));
-  side.process = std::make_unique<side_process>(
-      gate_run_request{side.what, plan_.job_argument, side.where->url, runner_.folder().path(),
-                       plan_.agents, std::move(environment)});
+  side.process = std::make_unique<side_process>(gate_run_request{
+      side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents,
+      std::move(environment), side.job.job.lock.find("exec/") != std::string::npos});
   // Stages, traces and bursts begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }
@@ -278,13 +279,15 @@ bool gate_bench::may_be_far_slower() const {
 // and both sides are treated alike. A repetition gets the job's full time.
 report::recorded_run gate_bench::run_candidate(std::uint64_t attempt) {
   if (side_process* const process = candidate_.process.get()) {
-    const bool is_limited = attempt == 0 && may_be_far_slower();
+    const bool is_limited = plan_.may_cut_blocks && attempt == 0 && may_be_far_slower();
     process->limit_blocks(is_limited ? baseline_pace_.block_limit(candidate_.job.job)
                                      : std::nullopt);
   }
   report::recorded_run done = run(candidate_, attempt);
-  if (!may_be_far_slower() || !baseline_pace_.is_known()) return done;
-  if (!baseline_pace_.outpaces(done)) return done;
+  const bool is_far_slower = may_be_far_slower() && baseline_pace_.outpaces(done);
+  // A stall does not explain a block that has used up its time, or a second one in a row.
+  const bool had_its_chance = attempt > 0 || gate::ran_out_of_time(done, candidate_.job.job);
+  if (!is_far_slower && !(had_its_chance && baseline_pace_.is_faster_than(done))) return done;
   if (is_invalid(done, candidate_) || flaw_of(done, candidate_).empty()) return done;
   return gate::with_bounded_percentiles(std::move(done));
 }
@@ -426,10 +429,16 @@ gate::outcome gate_bench::measure() {
       } else {
         take_run();
       }
-    } catch (const run_failure&) {
+    } catch (const std::runtime_error& e) {
+      runner_.clear_progress();
       // The signal ends a side's process that has only just started.
-      if (!runner::is_interrupted()) throw;
-      spoiled_ = interrupted_text;
+      if (runner::is_interrupted() && dynamic_cast<const run_failure*>(&e) != nullptr) {
+        spoiled_ = interrupted_text;
+      } else if (session_ && session_->pairs() > 0) {
+        spoiled_ = error_ = without_logins(e.what());
+      } else {
+        throw;
+      }
     }
   }
   // The sides clean up before the runner stops their servers.
@@ -455,6 +464,7 @@ gate::outcome gate_bench::conclude(double took_s) const {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
+  if (error_) o.checks = verdicts::ledger_of_error(*error_);
   add_checks(checks_, o);
   if (o.found.stored > 0 && o.found.stored < gate::least_stored) {
     o.found.notes.push_back(

@@ -38,6 +38,7 @@ struct gate_plan {
   std::uint64_t seed = 0;  // of the order of the sides, and of the load
   bool has_short_blocks = false;
   bool is_quick = false;
+  bool may_cut_blocks = true;  // of a slow candidate; false if the user has set stop.at_most
 };
 
 class gate_bench {
@@ -45,8 +46,10 @@ class gate_bench {
   // Checks both sides and the stored runs. Starts nothing. Throws usage_error and config_error.
   gate_bench(gate_plan plan, runner& runs);
 
-  // Throws run_failure, usage_error and local::start_error.
+  // Throws run_failure, usage_error and local::start_error, but only before the first pair ends.
   gate::outcome measure();
+  // What ended the session after that.
+  const std::optional<std::string>& error() const { return error_; }
 
  private:
   struct used_side {
@@ -107,6 +110,7 @@ class gate_bench {
   bool baseline_failed_ = false;           // its lock did
   std::uint64_t unpaired_violations_ = 0;  // of the run that ended the session
   std::optional<std::string> spoiled_;
+  std::optional<std::string> error_;
   gate::candidate_checks checks_;
   std::vector<double> stored_medians_;  // by metric
   gate::baseline_pace baseline_pace_;

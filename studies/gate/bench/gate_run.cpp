@@ -15,6 +15,7 @@
 #include "harness/report/formats.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/jobs/job_template.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::cli {
@@ -60,7 +61,8 @@ std::string without_defaults(const config::job& job) {
   const auto options = config::job_options();
   auto settings = config::write_all(options, job);
   for (const auto& preset : config::write_all(options, config::default_job())) {
-    std::erase(settings, preset);
+    // Without this key, an open loop would choose the number of clients.
+    if (preset.first != "load.clients" || job.sizes_clients) std::erase(settings, preset);
   }
   return config::print_settings(settings);
 }
@@ -75,7 +77,8 @@ class private_job {
       : job_(e.job), set_(set) {
     const auto is_open = [](const auto& text) { return config::redacted_argument(text) == text; };
     if (std::ranges::all_of(set, is_open)) return;
-    const named_job whole = find_job(e.job, set);
+    const job_template source(e.job);
+    const named_job whole{source.name(), source.resolve({}, {.defaults = set})};
     folder_ = e.runs / fmt::format(".{}-job", e.side.name);
     std::filesystem::remove_all(folder_);
     create_private_folders(folder_);
@@ -104,7 +107,8 @@ namespace {
 
 local::launch launch_of(const gate_run_request& e, const private_job& job,
                         const std::filesystem::path& log) {
-  const open_url target = without_password(e.url, e.side.program == this_lockmark);
+  // Every release that runs adapters reads the variable.
+  const open_url target = without_password(e.url, e.side.program == this_lockmark || e.has_adapter);
   local::launch what;
   what.argv = {e.side.program, "run", job.job(), "--out", e.runs.string(), "--quiet"};
   if (!target.url.empty()) {

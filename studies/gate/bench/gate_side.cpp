@@ -110,10 +110,12 @@ gate_side read_side(gate_side common, const std::string& name,
       } else if (key == "client") {
         const std::vector<std::string> client = read_client(word.substr(equals + 1)).settings();
         side.set.insert(side.set.end(), client.begin(), client.end());
+        side.own_set.insert(side.own_set.end(), client.begin(), client.end());
       } else if (const auto wrong = config::key_problem(key)) {
         throw usage_error("--{}: {}", name, wrong->sentence);
       } else {
         side.set.push_back(word);
+        side.own_set.push_back(word);
       }
       const std::string shown = config::redacted_argument(word);
       const char* quote = shown.find(' ') == shown.npos ? "" : "'";
@@ -142,16 +144,14 @@ std::string side_text(const gate_side& side, const std::string& lock,
                      has_settings ? "local:" + where.local_name : where.redacted, rest);
 }
 
-open_url without_password(const std::string& url, bool to_this_lockmark) {
-  if (url.starts_with("exec:") && to_this_lockmark) {
-    return {"", fmt::format("LOCKMARK_TARGET={}", url)};
-  }
+open_url without_password(const std::string& url, bool reads_variable) {
+  open_url in_variable{"", fmt::format("LOCKMARK_TARGET={}", url)};
+  if (reads_variable) return in_variable;
   const auto target = config::parse_target(url);
   const auto scheme = url.find("://");
   if (!target || scheme == std::string::npos) return {url, ""};
   const auto is_secret = [](const auto& parameter) { return names_a_secret(parameter.first); };
-  if (std::ranges::any_of(target->query, is_secret))
-    return {"", fmt::format("LOCKMARK_TARGET={}", url)};
+  if (std::ranges::any_of(target->query, is_secret)) return in_variable;
   const auto begin = scheme + 3;
   const auto end = std::min(url.find_first_of("/?", begin), url.size());
   const auto at = url.substr(0, end).rfind('@');

@@ -22,7 +22,8 @@ struct gate_side {
   std::string program;  // a lockmark
   std::string target;   // as the user wrote it
   std::vector<std::string> set;
-  std::string own;  // this side's own words, redacted, without its target
+  std::string own;                     // this side's own words, redacted, without its target
+  std::vector<std::string> own_set{};  // the part of `set` that only this side has
 };
 
 // "a 'b c' d(e, f)" -> "a", "b c", "d(e, f)".
@@ -42,13 +43,13 @@ std::string side_text(const gate_side& side, const std::string& lock, const reso
 // The program of a side without `with=`.
 inline constexpr const char* this_lockmark = "/proc/self/exe";
 
-// The URL without its password, which is passed in an environment variable instead: a command line
-// can be read by every user of the machine, an environment only by its owner. A command (exec:) is
-// secret as a whole, and passed in a variable unknown to older lockmarks.
+// A command line can be read by every user of the machine, but an environment only by its owner.
+// So the target goes into LOCKMARK_TARGET. The first release does not read that variable, and gets
+// only the password through one.
 struct open_url {
   std::string url;       // empty: in the variable
   std::string variable;  // "NAME=password" for the environment; empty: none
 };
-open_url without_password(const std::string& url, bool to_this_lockmark);
+open_url without_password(const std::string& url, bool reads_variable);
 
 }  // namespace lockmark::cli

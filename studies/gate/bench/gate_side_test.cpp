@@ -72,14 +72,17 @@ TEST(gate_side, that_is_none_is_explained) {
 
 TEST(gate_password, goes_by_a_variable) {
   const auto expect = [](const char* url, const char* bare, const char* variable) {
-    const open_url o = without_password(url, true);
+    const open_url o = without_password(url, false);
     EXPECT_EQ(o.url, bare);
     EXPECT_EQ(o.variable, variable);
   };
   expect("redis://h:1/2", "redis://h:1/2", "");
   expect("postgres://h?sslpassword=pw", "", "LOCKMARK_TARGET=postgres://h?sslpassword=pw");
   expect("memory:", "memory:", "");
-  expect("exec:lock secret", "", "LOCKMARK_TARGET=exec:lock secret");
+  for (const std::string url : {"exec:lock secret", "redis://:pw@h"}) {
+    EXPECT_EQ(without_password(url, true).url, "");
+    EXPECT_EQ(without_password(url, true).variable, "LOCKMARK_TARGET=" + url);
+  }
   expect("redis://u:p%40ss@h:1/2", "redis://u@h:1/2?password-env=LOCKMARK_GATE_PASSWORD",
          "LOCKMARK_GATE_PASSWORD=p@ss");
   expect("redis://:pw@h", "redis://h?password-env=LOCKMARK_GATE_PASSWORD",

@@ -108,10 +108,13 @@ void add_brief_conclusion(const outcome& o, report::sheet& to) {
   if (causes.empty() && !v.is_green()) causes = shown_notes(o, v);
   const std::string cause = causes.empty() ? "no regression was found" : causes.front();
   add_brief_remarks(o, cause, to);
-  to.conclusion.add({fmt::format("{}: {}{}{}", headline_word(o, v), within_four_lines(cause),
-                                 cause.ends_with('.') ? "" : ".",
-                                 compared_no_timing(o.found) ? " Timings were not compared." : ""),
-                     text_role::headline, report::tone_of(v)});
+  // An error may end with a command to run.
+  const bool is_error = v.is() == verdicts::grade::error;
+  to.conclusion.add(
+      {fmt::format("{}: {}{}{}", headline_word(o, v), is_error ? cause : within_four_lines(cause),
+                   is_error || cause.ends_with('.') ? "" : ".",
+                   compared_no_timing(o.found) ? " Timings were not compared." : ""),
+       text_role::headline, report::tone_of(v)});
 }
 
 // The table gets the lines that the conclusion leaves.

@@ -144,6 +144,7 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
     case layout::sweep: add_sweep(c, parts); break;
     case layout::by_scenario: add_by_scenario(c, parts); break;
   }
+  if (c.shape != layout::sweep) add_limit_verdicts(c, parts);
   to.title = parts.title;
   add_method(c, to);
   if (parts.is_page) {

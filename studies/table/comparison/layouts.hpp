@@ -9,6 +9,8 @@ namespace lockmark::report {
 void add_overview(const comparison& c, layout_parts& to);
 void add_topologies(const comparison& c, layout_parts& to);
 void add_sweep(const comparison& c, layout_parts& to);
+// For the other layouts: which rows meet --require and --fail, if those were given.
+void add_limit_verdicts(const comparison& c, layout_parts& to);
 // A part of add_sweep().
 void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts& to);
 

@@ -1,4 +1,5 @@
-// The verdict of each value of `--sweep`: a table and a concluding sentence for each lock.
+// The verdict of each value of `--sweep`, or without one, of each row under `--require`: a table
+// and a concluding sentence.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -152,11 +153,40 @@ sheet_table verdict_table(const std::string& lock, const std::string& key, const
   return table;
 }
 
+bool any_has_limits(const std::vector<row>& rows) {
+  return std::ranges::any_of(
+      rows, [](const row& r) { return !r.obligations.only({kind::limit}).all().empty(); });
+}
+
 }  // namespace
 
+void add_limit_verdicts(const comparison& c, layout_parts& to) {
+  if (!any_has_limits(c.rows)) return;
+  layout_parts unused = to;
+  const findings found(c.rows, unused);
+  for (const std::string& scenario : distinct(c.rows, &row::scenario)) {
+    judged_values rows;
+    for (const row& r : c.rows) {
+      if (r.scenario == scenario) rows.push_back({found.name(r), &r, r.verdict()});
+    }
+    const std::string name = translated(scenario, to.in);
+    to.verdict_tables.push_back(verdict_table(name, translated("lock", to.in), rows, found, to.in));
+    const judged_values meeting = values_where(rows, &judged_value::passes);
+    std::vector<std::string> clauses = requirement_clauses(rows, to.in);
+    if (meeting.size() == rows.size() && rows.size() > 1) {
+      clauses.front() = meeting_clause(meeting, false, to.in);
+    } else if (meeting.empty()) {
+      const bool is_known = values_where(rows, &judged_value::is_open).empty();
+      clauses.front() = text_of({is_known ? "limits_none_meets" : "limits_none_known", {}}, to.in);
+    }
+    to.conclusion.push_back(
+        sentence_of({"closing_in", {name, joined(clauses, {}, semicolon(to.in))}}, to.in));
+    to.answers.insert(to.answers.begin(), to.conclusion.back());
+  }
+}
+
 void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts& to) {
-  const bool has_limits = std::ranges::any_of(
-      c.rows, [](const row& r) { return !r.obligations.only({kind::limit}).all().empty(); });
+  const bool has_limits = any_has_limits(c.rows);
   std::multimap<grade, std::string> answers;
   for (const row_refs& lock : rows_by_lock(c.rows)) {
     const std::string name = found.name(*lock.front());

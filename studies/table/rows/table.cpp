@@ -180,7 +180,8 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     one["bound_metrics"] = bound_metrics(r);
     one["refused_metrics"] = refused_metrics(r);
     set_fields(setup_fields(r), one);
-    if (!r.sweep.empty()) one["limits"] = limit_lines(r.verdict());
+    if (!r.sweep.empty() || !limit_lines(r.verdict()).empty())
+      one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);
     for (const operation_row& o : r.operations) one["operations"].push_back(operation_json(o));
     for (const peak_trial& t : r.trials) one["peak_search"].push_back(trial_json(t));
