@@ -66,14 +66,18 @@ task<description> run_controller::prepare(run_target& t, result& r) {
   try {
     co_await t.keeper.check_target(t.is_external);
     t.began_preparing = true;
-    time_point by = loop_.now() + housekeeping::contact_timeout;
+    // A first contact takes a dozen round trips or more, and the job's rtt lengthens each.
+    constexpr int round_trips = 30;
+    const duration added = round_trips * (job_.rtt + job_.rtt_jitter);
+    time_point by = loop_.now() + housekeeping::contact_timeout + added;
     // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
     t.keeper.start(by + 500ms);
     const time_point prepared_by = by + creating_within + time_to_start(t.is_external);
     server = co_await calls_.wait_for(t.data.prepare(loop_, by), prepared_by, "prepare");
     t.may_have_created = true;
-    by = loop_.now() + housekeeping::time_to_check_limits(t.stand_in);
-    auto check = housekeeping::check_limits(loop_, t.data, t.stand_in, t.load);
+    by = loop_.now() + housekeeping::time_to_check_limits(t.stand_in) + added;
+    auto check = housekeeping::check_limits(loop_, t.data, t.stand_in, t.load,
+                                            housekeeping::contact_timeout + added);
     found = co_await calls_.wait_for(std::move(check), by, "preflight");
   } catch (const no_server& e) {
     t.may_have_created |= dynamic_cast<const unanswered_change*>(&e) != nullptr;

@@ -136,6 +136,12 @@ class Quick(Case):
         self.assertRegex(self.refusal("table", "--locks", "lua,setnx", "--set", "lock=redis/getset"),
                          "--set lock: cannot be combined with --locks")
 
+    def test_a_long_round_trip_does_not_fail_the_first_contact(self):
+        done = self.call("run", "one_client", "--on", self.redis.url, "--set", "rtt=300ms",
+                         "--duration", "2s", "--out", "out")
+        self.assertNotEqual(done.returncode, 2, done.text)
+        self.assertGreater(self.runs("out")[0]["counts"]["granted"], 0)
+
     def test_job_show_hides_a_password(self):
         (self.path / "rows.yaml").write_text(
             JOB + "resource: {write: locked, target: 'mysql://app:hunter22@db/app'}\n")
