@@ -236,5 +236,28 @@ TEST_F(connection_strings, uses_the_defaults_and_services_of_libpq) {
   std::filesystem::remove(file);
 }
 
+TEST(library_url, has_the_password_and_the_parameters_of_the_libraries) {
+  setenv("LIBRARY_URL_SECRET", "p@ss", 1);
+  const std::string secret = "password-env=LIBRARY_URL_SECRET";
+  const std::pair<std::string, std::string> urls[] = {
+      {"redis://h/2?" + secret, "redis://:p%40ss@h:6379/2"},
+      {"redis://u:pw@h?tls=yes&ca=/ca.pem", "rediss://u:pw@h:6379?ssl_ca_certs=/ca.pem"},
+      {"rediss://h?verify=no", "rediss://h:6379?ssl_cert_reqs=none&ssl_check_hostname=false"},
+      {"redis+cluster://:pw@a:1,b:2?nat=a:1>c:3", "redis://:pw@a:1"},
+      {"redis://:pw@%2Frun%2Fr.sock/1", "unix://:pw@/run/r.sock?db=1"},
+      {"redis+sentinel://a/m?sentinel-" + secret,
+       "redis+sentinel://a:26379/m?sentinel-password=p%40ss"},
+      {"postgres://u@h/d?tls=yes&ca=c&environment=ignore&" + secret,
+       "postgres://u:p%40ss@h:5432/d?sslmode=verify-full&sslrootcert=c"},
+      {"mysql+galera://u:pw@h/d?writers=all&sslmode=require",
+       "mysql://u:pw@h:3306/d?ssl-mode=REQUIRED"},
+      {"zookeeper://u@a,b/app?" + secret, "zookeeper://u:p%40ss@a:2181,b:2181/app"},
+      {"tcp://h:1/x?" + secret, "tcp://:p%40ss@h:1/x"}};
+  for (const auto& [given, expected] : urls) {
+    EXPECT_EQ(library_url(*config::parse_target(given)), expected);
+  }
+  unsetenv("LIBRARY_URL_SECRET");
+}
+
 }  // namespace
 }  // namespace lockmark::connection_string

@@ -128,7 +128,8 @@ std::vector<std::string> secrets_in(const std::string& url, const config::target
     const std::string in_json = json(plain).dump(-1, ' ', true, json::error_handler_t::replace);
     all.push_back(in_json.substr(1, in_json.size() - 2));
     all.push_back(plain);
-    if (percent_encoded(plain) != plain) all.push_back(percent_encoded(plain));
+    const std::string encoded = percent_encoded(plain);
+    if (encoded != plain && url.find(encoded) == url.npos) all.push_back(encoded);
   }
   // As written in the URL, percent-encoded: from the login's first colon to its end.
   const auto login = url.find("://");

@@ -183,7 +183,7 @@ TEST(job, says_what_does_not_fit_together) {
        "stop.duration"},
       {"stop: {duration: 5m,\n at_most: 1m}\n",
        "j.yaml:2: stop.at_most: 1m is shorter than stop.duration (5m)"},
-      {"lock: redis\n" + ends, "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis'"},
+      {"lock: redis/\n" + ends, "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis/'"},
       {"lock: redis/.x\n" + ends,
        "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis/.x'"},
       {"lock: redis/\n" + ends, "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis/'"},

@@ -61,7 +61,8 @@ void study::sweep_cell(std::uint64_t clients, const config::key_choice& keys,
   if (has_waiters) c.handoff_s = moments_of(are_keys_busy ? handoffs : o.transfer).mean_s;
   if (equal && !found_.what.optimistic && c.hold_s + moments_of(handoffs).mean_s > 0) {
     const auto all = static_cast<double>(clients);
-    const double between_holds = are_keys_busy ? c.handoff_s : found_.base->lone_wait.value;
+    const double between_holds =
+        all < *equal ? found_.base->lone_wait.value : moments_of(handoffs).mean_s;
     c.bound_per_s = std::min(all, *equal) / (c.hold_s + between_holds);
     if (all > *equal) c.open = random_arrivals(closed, *equal, o);
   }
