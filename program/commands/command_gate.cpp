@@ -16,10 +16,10 @@ void declare_sides(CLI::App& app, gate_options& g) {
          "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
              shipped_job_names())
       ->type_name("JOB");
-  declare_each(app, "--baseline", g.baseline, "SIDE",
-               "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, a job's "
-               "KEY=VALUE, "
-               "and with=PATH to run another lockmark executable");
+  declare_each(
+      app, "--baseline", g.baseline, "SIDE",
+      "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, clients=N, "
+      "rate=RATE, a job's KEY=VALUE, and with=PATH to run another lockmark executable");
   declare_each(app, "--candidate", g.candidate, "SIDE",
                "settings for the candidate only, in the same form as --baseline");
   declare(

@@ -34,8 +34,8 @@ std::vector<std::string> selected_names(const catalogue& known, const list_optio
     const auto has_name = [&](const lock_kind& lock) { return matches_any(word, lock.name); };
     const auto has_word = [&](const lock_kind& lock) {
       const std::string text =
-          fmt::format("{}\n{}\n{}\n{}\n{}", lock.name, lock.summary, lock.algorithm,
-                      to_string(lock.has), name_of(lock.promises));
+          fmt::format("{}\n{}\n{}\n{}\n{}\n{}", joined(lock.options, &lock_option::name), lock.name,
+                      lock.summary, lock.algorithm, to_string(lock.has), name_of(lock.promises));
       return lower_case(text).find(lower_case(word)) != std::string::npos;
     };
     const bool is_name = std::ranges::any_of(known.locks(), has_name);

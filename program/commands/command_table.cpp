@@ -77,7 +77,7 @@ command_action table_command(CLI::App& app, const context& c) {
       "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
-      "  lockmark table my.yaml --on local:redis --locks setnx,lua --require 'p99<200ms'\n"
+      "  lockmark table my.yaml --on local:redis --locks setnx,lua --require 'p99<1s'\n"
       "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on local:redis --sweep hold=1ms,5ms --require 'p99<200ms'\n"

@@ -162,7 +162,7 @@ class action_finder {
         add("run", value);
       } else if (word.starts_with("client=")) {
         check_client(value);
-      } else {
+      } else if (!matches_any("clients=* rate=*", word)) {
         check_setting(word);
       }
     }

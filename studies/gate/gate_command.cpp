@@ -268,8 +268,8 @@ gate_plan plan_of(const catalogue& known, gate_options& g) {
     common.set = common_settings(g, plan);
     plan.candidate = read_side(common, "candidate", g.candidate);
     plan.baseline = read_side(common, "baseline", g.baseline);
-    keep_client_total(plan.candidate, g.load.clients, plan.job.draft());
-    keep_client_total(plan.baseline, g.load.clients, plan.job.draft());
+    apply_load_words(plan.candidate, g.load.clients, plan.job.draft());
+    apply_load_words(plan.baseline, g.load.clients, plan.job.draft());
   };
   read_sides();
   plan.has_short_blocks = suits_short_blocks(g, plan);

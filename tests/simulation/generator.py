@@ -333,6 +333,14 @@ def gate_case(draw, seed):
     if seed % 8 == 6:
         job["resource"] = {"write": "locked"}
         arguments = [word for word in arguments if word not in ("--metrics", "p50,tps")]
+    if seed % 8 == 5:  # too slow to fill its blocks, or to finish any attempt of an open loop
+        candidate["rtt"] = draw.choice([0.12, 0.25, 0.4])
+        arguments = [word for word in arguments if word not in ("--quick", "--metrics", "p50,tps")]
+        if draw.random() < 0.6:
+            job["load"].update(loop="poisson", rate="60/s", clients=draw.choice([2, 8]))
+            job.update(keys="uniform(300)", warmup=draw.choice(["1s", "8s"]))
+        elif draw.random() < 0.5:
+            job["resource"] = {"write": "locked"}
     return Case("gate", seed, arguments, job, {LOCK: candidate, OTHER_LOCK: baseline},
                 database={"rtt": 0.0003, "commit": 0.03})
 

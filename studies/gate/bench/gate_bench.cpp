@@ -176,6 +176,11 @@ bool gate_bench::is_overwhelmed(const report::recorded_run& run, const used_side
          gate::only_lacked_clients(run);
 }
 
+// The same, even if the backlog of the warm-up leaves the block without any finished attempt.
+bool gate_bench::is_swamped(const report::recorded_run& run, const used_side& side) const {
+  return &side == &candidate_ && baseline_pace_.swamps(run);
+}
+
 bool gate_bench::is_invalid(const report::recorded_run& run, const used_side& side) const {
   // In a pair, host noise is part of the random variation that the test allows for.
   const bool is_noise = plan_.stored.empty() && gate::has_only_noise(run);
@@ -255,7 +260,7 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
   const bool has_many_errors =
       report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
   if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run) &&
-      !is_overwhelmed(run, side)) {
+      !is_overwhelmed(run, side) && !is_swamped(run, side)) {
     spoiled_ = fmt::format("{} is INVALID: {}", whose, gate::reasons_of(run));
   }
   outcome_.is_invalid = spoiled_.has_value();
@@ -299,6 +304,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
   const bool is_candidate = &side == &candidate_;
   std::uint64_t with_many_errors = 0;
+  std::uint64_t swamped = 0;
   hangs_in_a_row_ = 0;
   std::string flaw;
   bool was_invalid = false;
@@ -310,6 +316,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     const report::row summary = report::row_of(done);
     const bool has_many_errors = done.content.value(many_errors, false);
     if (has_many_errors) ++with_many_errors;
+    if (is_swamped(done, side)) ++swamped;
     was_invalid = is_invalid(done, side);
     if (session_ && !was_invalid) drop_missing_metrics(done);
     flaw = flaw_of(done, side);
@@ -325,6 +332,13 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     log_.add_used(*usable);
     if (!is_candidate) baseline_pace_.see(*usable);
     return usable;
+  }
+  if (swamped == most_attempts) {
+    candidate_failed_ = true;
+    spoiled_ =
+        "in three consecutive runs, the candidate was too slow to serve half of the load that the "
+        "baseline served";
+    return std::nullopt;
   }
   if (!session_ && !was_invalid) throw usage_error(flaw);
   candidate_failed_ = is_candidate && with_many_errors == most_attempts && has_errors_of_its_own();

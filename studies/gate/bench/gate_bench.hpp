@@ -73,6 +73,7 @@ class gate_bench {
   std::string place_text(std::size_t pair) const;
   report::recorded_run run(const used_side& side, std::uint64_t attempt);
   bool is_overwhelmed(const report::recorded_run& run, const used_side& side) const;
+  bool is_swamped(const report::recorded_run& run, const used_side& side) const;
   bool is_invalid(const report::recorded_run& run, const used_side& side) const;
   void drop_missing_metrics(const report::recorded_run& run);
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;

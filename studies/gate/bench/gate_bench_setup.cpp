@@ -19,6 +19,8 @@ namespace {
 
 // Below this, a server has counted little more than lockmark's own queries.
 constexpr double least_commands_per_grant = 0.5;
+// With fewer attempts in a block, those queries are a large part of its count.
+constexpr std::uint64_t fewest_attempts_for_server_count = 20;
 
 bool is_pooled_tail(const gate::metric& m) {
   return m.summary == gate::summary_kind::pooled_tail;
@@ -133,6 +135,8 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
     why = "the server did not count them";
   } else if (!candidate_.job.job.faults.empty() || !baseline_.job.job.faults.empty()) {
     why = "a fault can reset the server's counters";
+  } else if (report::row_of(candidate).samples() < fewest_attempts_for_server_count) {
+    why = "lockmark's own queries would distort the server's count for so few attempts";
   } else if (is_unused(baseline) && is_unused(candidate)) {
     why = "the clients sent hardly any to the target";
   } else {

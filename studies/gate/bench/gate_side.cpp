@@ -39,7 +39,7 @@ std::string program_at(const std::string& name, const std::string& path) {
 
 bool is_side_key(const std::string& key) {
   const auto matches = [&key](const auto& option) { return matches_glob(option.name, key); };
-  return key == "on" || key == "with" || key == "client" ||
+  return key == "on" || key == "with" || key == "client" || key == "clients" || key == "rate" ||
          std::ranges::any_of(config::job_options(), matches);
 }
 
@@ -125,12 +125,22 @@ gate_side read_side(gate_side common, const std::string& name,
   return side;
 }
 
-void keep_client_total(gate_side& side, const std::string& clients, config::job job) {
-  if (clients.empty()) return;
+void apply_load_words(gate_side& side, const std::string& clients, config::job job) {
+  short_options load;
+  const auto take = [&load](const std::string& word) {
+    const std::string_view key = key_in(word);
+    if (key != "clients" && key != "rate") return false;
+    (key == "rate" ? load.rate : load.clients) = word.substr(key.size() + 1);
+    return true;
+  };
+  std::erase_if(side.set, take);
+  std::erase_if(side.own_set, take);
   for (const std::string& setting : side.set) config::apply_set(job, setting);
-  if (job.clients_in_all() == *config::parse_count(clients)) return;
-  const std::vector<std::string> spread = spread_clients(clients, job, words_of(side.own));
-  side.set.insert(side.set.end(), spread.begin(), spread.end());
+  if (load.clients.empty() && !clients.empty() &&
+      job.clients_in_all() != *config::parse_count(clients))
+    load.clients = clients;
+  std::ranges::move(settings_of(load, job, side.own_set), std::back_inserter(side.set));
+  if (!load.rate.empty()) side.own_set.push_back("load.rate=" + stated_settings(load).at(0).value);
 }
 
 std::string side_text(const gate_side& side, const std::string& lock,

@@ -33,9 +33,10 @@ std::vector<std::string> words_of(std::string_view text);
 gate_side read_side(gate_side common, const std::string& name,
                     const std::vector<std::string>& given);
 
-// Spreads --clients again if the side's own load.instances or load.clients changed their total.
+// Turns the side's clients= and rate= into job keys, as --clients and --rate do. Otherwise spreads
+// the common `clients` again if the side's load.instances or load.clients changed their total.
 // `job` is the job without the side's settings. Throws usage_error and config_error.
-void keep_client_total(gate_side& side, const std::string& clients, config::job job);
+void apply_load_words(gate_side& side, const std::string& clients, config::job job);
 
 // "redis/lua on redis://127.0.0.1:6379, hold=1ms": for display, without passwords.
 std::string side_text(const gate_side& side, const std::string& lock, const resolved_target& where);

@@ -41,7 +41,7 @@ TEST(gate_side, keeps_the_total_of_clients_with_its_own_instances) {
   gate_side common;
   common.set = {"load.instances=4", "load.clients=1"};
   gate_side same = read_side(common, "baseline", {"hold=1ms"});
-  keep_client_total(same, "4", config::default_job());
+  apply_load_words(same, "4", config::default_job());
   EXPECT_EQ(same.set.back(), "hold=1ms");
   gate_side fewer = read_side(common, "candidate", {"load.instances=2"});
   keep_client_total(fewer, "4", config::default_job());

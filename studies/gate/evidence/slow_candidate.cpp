@@ -21,6 +21,10 @@ double attempts_per_s(const report::recorded_run& run) {
   return report::real_of(report::look(run.content, {"samples"})) / window_s(run);
 }
 
+double tps_of(const report::recorded_run& run) {
+  return report::real_of(report::look(run.content, {"tps"}));
+}
+
 void bound_percentiles(report::json& response) {
   const report::json& mean = report::look(response, {"mean_ns"});
   report::json bound = mean;  // text if it is a bound already
@@ -48,6 +52,7 @@ bool lacks_clients(finding_type reason) {
 void baseline_pace::see(const report::recorded_run& of_baseline) {
   longest_s_ = std::max(longest_s_, window_s(of_baseline));
   lowest_per_s_ = std::min(lowest_per_s_, attempts_per_s(of_baseline));
+  lowest_tps_ = std::min(lowest_tps_, tps_of(of_baseline));
 }
 
 std::optional<duration> baseline_pace::block_limit(const config::job& job) const {
@@ -69,6 +74,17 @@ bool baseline_pace::outpaces(const report::recorded_run& of_candidate) const {
 
 bool baseline_pace::is_faster_than(const report::recorded_run& of_candidate) const {
   return is_known() && attempts_per_s(of_candidate) < lowest_per_s_;
+}
+
+bool baseline_pace::swamps(const report::recorded_run& of_candidate) const {
+  const report::json& content = of_candidate.content;
+  const std::uint64_t unfinished =
+      report::count_of(report::look(content, {"counts", "in_flight_at_end"}));
+  const bool has_queued =
+      2 * unfinished > report::count_of(report::look(content, {"samples"})) ||
+      std::ranges::any_of(verdicts::saved_reasons(content), lacks_clients, &message::type);
+  return is_known() && report::is_true(report::look(content, {"run", "complete"})) && has_queued &&
+         2 * tps_of(of_candidate) < lowest_tps_;
 }
 
 bool ran_out_of_time(const report::recorded_run& run, const config::job& job) {

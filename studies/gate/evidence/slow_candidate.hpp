@@ -28,10 +28,13 @@ class baseline_pace {
   bool outpaces(const report::recorded_run& of_candidate) const;
   // The same for any lower rate.
   bool is_faster_than(const report::recorded_run& of_candidate) const;
+  // Whether its attempts queued up, and it granted less than half as many per second.
+  bool swamps(const report::recorded_run& of_candidate) const;
 
  private:
   double longest_s_ = 0;
   double lowest_per_s_ = HUGE_VAL;
+  double lowest_tps_ = HUGE_VAL;
 };
 
 // Whether the run waited for attempts until the job's stop.at_most.
