@@ -110,7 +110,8 @@ capacity::settings capacity_settings(const capacity_options& g, std::size_t rows
   for (const std::string& requirement : g.required) apply_requirement(requirement, s);
   for (const std::string& failure : g.failures) apply_requirement(opposite_of(failure), s);
   if (s.is_required && !s.wanted_per_s && g.load.trace.empty()) {
-    throw usage_error("--require: there is no rate to require; add one, such as --want 500/s");
+    throw usage_error("{}: there is no rate to require; add one, such as --want 500/s",
+                      g.required.empty() ? "--fail" : "--require");
   }
   s.pause = value_of("--pause", config::parse_duration(g.pause));
   // A single value describes the workload and asks for no sweep.

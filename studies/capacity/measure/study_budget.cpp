@@ -98,6 +98,12 @@ double study::choose_search_time() {
     usual_s = std::min(usual_s, std::max({shortest_usual_search_s, 0.6 * usual_s, plenty_s}));
     if (needed_s > allowed_s) return usual_s;
   }
+  if (crowded_.granted_per_s <= 0) {
+    throw usage_error(
+        "one client got the lock, but {} clients together got none (run {}); see that run's "
+        "errors, and try fewer --clients or a longer warmup",
+        job_.clients_in_all(), crowded_.run);
+  }
   if (needed_s > allowed_s) {
     const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
     throw usage_error(

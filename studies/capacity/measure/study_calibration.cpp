@@ -147,7 +147,12 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
     job.think = {.kind = config::distribution::shape::exponential, .first = pause};
   const std::string processes =
       job.instances == job_.instances ? "" : fmt::format(" in {} processes", job.instances);
-  return run(job, fmt::format("{} clients{}", job.clients_in_all(), processes));
+  const std::string title = fmt::format("{} clients{}", job.clients_in_all(), processes);
+  observation seen = run(job, title);
+  if (seen.granted_per_s > 0) return seen;
+  // Clients that connect on first use can spend all of a short run on that.
+  job.warmup = std::max(job_.warmup, settings_.cell);
+  return run(job, title + ", after a longer warm-up");
 }
 
 // An external client has a process for each instance, and each process may have a limit of its own,
