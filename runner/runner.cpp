@@ -7,6 +7,7 @@
 #include "deploy/inject/fault_needs.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/job_file.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
@@ -93,14 +94,32 @@ void runner::check(config::job job, const std::string& target) const {
   const catalogue& known = context_.known;
   const auto fits = [&](const lock_kind& lock) { return runs_on(lock, expected.form); };
   if (std::ranges::none_of(known.locks(), fits)) return;  // servers() reports the unknown name
-  const lock_kind& lock = lock_for(known, expected, job);
-  lock_options(lock, job);
   if (target.starts_with("local:")) expected.local_name = target;
-  resource_target_of(job, lock, expected);
   if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
-  const bool is_natural = job.workload == "auto";
-  run::check_fit(job, lock,
-                 known.workload(is_natural ? known.natural_workload(lock, job) : job.workload));
+  std::vector<std::string> errors;
+  const auto collect = [&errors](const auto& check_part) {
+    try {
+      check_part();
+    } catch (const usage_error& e) {
+      errors.emplace_back(e.what());
+    }
+  };
+  const lock_kind* lock = nullptr;
+  collect([&] { lock = &lock_for(known, expected, job); });
+  // The lock may only lack a read lock. Any other error is thrown again.
+  if (lock == nullptr) {
+    job.read_share = 0;
+    lock = &lock_for(known, expected, job);
+  }
+  std::ranges::move(option_errors(*lock, job), std::back_inserter(errors));
+  if (errors.empty()) lock_options(*lock, job);
+  collect([&] { resource_target_of(job, *lock, expected); });
+  collect([&] {
+    const bool is_natural = job.workload == "auto";
+    run::check_fit(job, *lock,
+                   known.workload(is_natural ? known.natural_workload(*lock, job) : job.workload));
+  });
+  if (!errors.empty()) throw usage_error(config::error_list(errors));
 }
 
 void runner::start() {

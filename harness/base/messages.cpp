@@ -470,8 +470,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "饥饿：{} 个客户端中有 {} 个在测量期间从未获得锁", finding_type::client_starvation},
     sentence{"even_arrivals",
              "evenly spaced arrivals did not meet, so this load did not test contention; for "
-             "random arrivals, use --rate {}:random",
-             "等间隔到达的请求互不相遇，此负载未检验竞争；如需随机到达，请使用 --rate {}:random",
+             "random arrivals, use {}",
+             "等间隔到达的请求互不相遇，此负载未检验竞争；如需随机到达，请使用 {}",
              finding_type::even_arrivals},
     sentence{"short_even_arrivals",
              "Evenly spaced arrivals did not meet ({}). For random ones, add :random to the rate",

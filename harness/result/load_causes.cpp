@@ -126,16 +126,18 @@ cause too_few_for_rate(const result& r, const wait_analysis& waits) {
 std::optional<message> arrivals_without_contention(const result& r) {
   constexpr double share_due_to_stalls = 0.05;
   const config::job& job = r.job;
-  if (job.loop != config::loop_kind::open || !job.rate || job.has_timeline() ||
+  if (job.loop != config::loop_kind::open || job.burst > 0 || !job.trace_file.empty() ||
       job.has_private_keys() || job.clients_in_all() == 1 || r.holders == 0 || r.attempts() == 0 ||
       !job.faults.empty())
     return std::nullopt;
   const auto median_ns = [&r](series s) { return r.totals[s].value_at_quantile(0.5); };
   const auto turn_ns = static_cast<double>(median_ns(series::hold) + median_ns(series::release));
   const double met = static_cast<double>(r.found.chances) / static_cast<double>(r.attempts());
-  if (turn_ns * job.rate->per_second() >= 1e9 || met > share_due_to_stalls || r.tps() == 0)
+  if (turn_ns * r.self.offered_per_s >= 1e9 || met > share_due_to_stalls || r.tps() == 0)
     return std::nullopt;
-  return message{"even_arrivals", {config::print_rate(*job.rate)}};
+  return message{"even_arrivals",
+                 {job.rate ? fmt::format("--rate {}:random", config::print_rate(*job.rate))
+                           : "--set load.loop=poisson"}};
 }
 
 double key_utilization(const result& r) {

@@ -185,31 +185,31 @@ std::string needed_target(const lock_kind& lock) {
                      joined(distinct(forms), {}, " or "));
 }
 
-std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
-                                                             const config::job& job) {
-  std::map<std::string, std::string, std::less<>> all;
-  std::vector<std::string_view> known;
-  for (const lock_option& o : lock.options) {
-    all[std::string(o.name)] = o.preset;
-    known.push_back(o.name);
-  }
+std::vector<std::string> option_errors(const lock_kind& lock, const config::job& job) {
   std::vector<std::string> errors;
   for (const auto& [name, value] : job.options) {
     const auto option = std::ranges::find(lock.options, name, &lock_option::name);
-    if (option == lock.options.end() && lock.takes_any_option) {
-      all[name] = value;
-    } else if (option == lock.options.end()) {
+    if (option == lock.options.end() && !lock.takes_any_option) {
       errors.push_back(fmt::format(
           "options.{}: lock {} has no such option (available options: {})", name, lock.name,
-          known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", "))));
-    } else if (const auto spelling = accepted_spelling(*option, value)) {
-      all[name] = *spelling;
-    } else {
+          lock.options.empty() ? "none" : joined(lock.options, &lock_option::name)));
+    } else if (option != lock.options.end() && !accepted_spelling(*option, value)) {
       errors.push_back(fmt::format("options.{}: \"{}\" is not valid for lock {}; expected {}", name,
                                    value, lock.name, option->values));
     }
   }
-  if (!errors.empty()) throw usage_error(config::error_list(errors));
+  return errors;
+}
+
+std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
+                                                             const config::job& job) {
+  if (const auto errors = option_errors(lock, job); !errors.empty())
+    throw usage_error(config::error_list(errors));
+  std::map<std::string, std::string, std::less<>> all(job.options.begin(), job.options.end());
+  for (const lock_option& o : lock.options) {
+    const auto [place, is_new] = all.emplace(o.name, o.preset);
+    if (!is_new) place->second = accepted_spelling(o, place->second).value_or("");
+  }
   if (lock.rows == row_place::second_target || job.row_isolation == config::isolation_level::server)
     return all;
   // The rows are in the lock's own transactions.

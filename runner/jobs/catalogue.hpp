@@ -58,6 +58,9 @@ bool runs_on(const lock_kind& lock, std::string_view form);
 // A clause that gives the URL forms of the lock's targets.
 std::string needed_target(const lock_kind& lock);
 
+// One sentence for each of the job's options that the lock does not have or accept.
+std::vector<std::string> option_errors(const lock_kind& lock, const config::job& job);
+
 // Every option of the lock with its value: the job's, or the preset. Throws usage_error for an
 // unknown option or an invalid value.
 std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,

@@ -6,6 +6,8 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/strings.hpp"
+#include "runner/jobs/catalogue.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -29,6 +31,28 @@ std::vector<std::string> shifted_faults(const config::job& job, std::uint64_t re
   return set;
 }
 
+void add_lock_errors(const config::job_file& file, const command_options& given,
+                     std::vector<std::string>& errors) {
+  config::job job;
+  const auto read = [&job](std::string_view key, const std::string& value) {
+    if (key == "lock") job.lock = value;
+    if (take_prefix(key, "options.")) job.options[std::string(key)] = value;
+  };
+  for (const config::setting& s : file.settings()) read(s.key, s.text);
+  if (!given.locks.empty()) job.lock.clear();
+  for (const std::string& s : given.set) read(key_in(s), s.substr(s.find('=') + 1));
+  const catalogue known;
+  const auto has_bare_name = [&job](const lock_kind& l) {
+    return l.name.ends_with("/" + job.lock);
+  };
+  if (job.lock.empty() || std::ranges::any_of(known.locks(), has_bare_name)) return;
+  try {
+    std::ranges::move(option_errors(known.lock(job.lock), job), std::back_inserter(errors));
+  } catch (const usage_error& e) {
+    errors.emplace_back(e.what());
+  }
+}
+
 }  // namespace
 
 job_template::job_template(const std::string& path_or_name)
@@ -43,7 +67,13 @@ void job_template::check_values(const command_options& given) const {
       errors.emplace_back(e.what());
     }
   }
-  file_.check_values(given.set, errors);
+  try {
+    file_.check_values(given.set, errors);
+  } catch (const config::config_error&) {
+    // Otherwise the lock and its options are checked later, together with the target.
+    if (given.clients.empty()) add_lock_errors(file_, given, errors);
+    file_.check_values(given.set, errors);
+  }
 }
 
 std::vector<config::setting> job_template::own_settings() const {

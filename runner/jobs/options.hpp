@@ -35,6 +35,9 @@ struct output_options {
   bool verbose = false;
 };
 
+// Whether this KEY=VALUE selects a lock other than an external client.
+bool sets_built_in_lock(const std::string& setting);
+
 struct command_options {
   std::vector<std::string> targets;
   std::vector<std::string> locks;    // names, or glob patterns if the command takes several

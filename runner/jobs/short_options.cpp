@@ -74,6 +74,25 @@ std::string in_seconds_if_bare(const std::string& time) {
   return bare ? time + "s" : time;
 }
 
+// --duration is also the longest time, unless a later setting gives another length.
+void add_duration(std::vector<std::string>& set, const std::string& length,
+                  const std::vector<std::string>& later) {
+  set.insert(set.end(), {"stop.samples=0", "stop.owner_changes=0"});
+  const auto is_set = [&later](std::string_view key) {
+    return std::ranges::count(later, key, key_in) > 0;
+  };
+  if (is_set("stop.duration") || is_set("stop.at_most")) return;
+  for (const auto& [key, member] : {std::pair{"stop.samples", &config::job::stop_samples},
+                                    {"stop.owner_changes", &config::job::stop_owner_changes}}) {
+    if (count_set_by(later, key, member).value_or(0) == 0) continue;
+    throw usage_error(
+        "--set {}: has no effect, because --duration sets the exact length; for a minimum, use "
+        "--set stop.duration",
+        key);
+  }
+  set.push_back(setting_of("--duration", "stop.at_most", in_seconds_if_bare(length)));
+}
+
 // --rate is RATE, RATE:random or RATE:even.
 struct arrival_choice {
   std::string rate;
@@ -105,6 +124,12 @@ void add_arrivals(std::vector<std::string>& set, const arrival_choice& choice, c
     set.push_back("load.loop=" + config::text_form<config::loop_kind>::print(job.loop));
   for (const std::string& setting : later) {
     if (setting.starts_with("load.loop=")) config::apply_set(job, setting);
+  }
+  const bool has_other_spacing =
+      !choice.spacing.empty() && choice.is_random() == (job.loop == open);
+  if (!choice.rate.empty() && (job.loop == closed || has_other_spacing)) {
+    throw usage_error("--rate: contradicts load.loop={}; leave out one of them",
+                      config::text_form<config::loop_kind>::print(job.loop));
   }
   if (job.loop == partly_open) return;
   const auto clear = [&](std::string_view key, std::string_view zero) {
@@ -197,7 +222,10 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
   std::vector<std::string> set;
   // A replay has no warm-up and lasts as long as the trace, unless other options say otherwise.
   if (!given.trace.empty()) set.emplace_back("warmup=0s");
-  if (!given.trace.empty() || !given.speed.empty()) set.emplace_back("stop.duration=0s");
+  const bool has_trace =
+      !job.trace_file.empty() || std::ranges::count(later, "trace.file", key_in) > 0;
+  if (!given.trace.empty() || (!given.speed.empty() && has_trace))
+    set.emplace_back("stop.duration=0s");
   for (const option_setting& s : stated_settings(given))
     set.push_back(setting_of(s.option, s.key, s.value));
   if (!given.rate.empty()) add_arrivals(set, read_arrivals(given.rate), job, later);
@@ -206,11 +234,7 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
     const auto all = spread_clients(given.clients, job, later);
     set.insert(set.end(), all.begin(), all.end());
   }
-  if (!given.duration.empty()) {
-    set.insert(set.end(),
-               {"stop.samples=0", "stop.owner_changes=0",
-                setting_of("--duration", "stop.at_most", in_seconds_if_bare(given.duration))});
-  }
+  if (!given.duration.empty()) add_duration(set, given.duration, later);
   return set;
 }
 

@@ -66,6 +66,7 @@ void complete_lock_names(const catalogue& known, const std::vector<std::string>&
                          command_options& given) {
   for (std::string& setting : given.set) {
     if (!setting.starts_with("lock=")) continue;
+    if (given.locks.empty() && !given.clients.empty() && !sets_built_in_lock(setting)) continue;
     if (given.locks.size() > 1 || !given.clients.empty() ||
         std::ranges::any_of(given.locks, is_pattern)) {
       throw usage_error("--set lock: cannot be combined with {}, which also selects the locks",

@@ -11,6 +11,7 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/password_command.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -67,11 +68,22 @@ resolved_target at_local(const local::cluster_info& cluster, const std::string& 
   return p;
 }
 
+// libpq would find PGPASSWORD by itself, but agents and other libraries would not.
+std::string with_libpq_password(const std::string& url) {
+  const config::target where = parse(url).target;
+  const char* const password = std::getenv("PGPASSWORD");
+  const bool applies = where.scheme.starts_with("postgres") && where.password.empty() &&
+                       !where.query.contains("environment") && password != nullptr &&
+                       *password != '\0' && std::getenv("PGSERVICE") == nullptr;
+  return applies ? url + (where.query.empty() ? "?" : "&") + "password-env=PGPASSWORD" : url;
+}
+
 // A gate starts local servers itself, and gives its runs only their URL.
 resolved_target at_url(const std::string& url) {
   const char* const inherited = std::getenv(local_name_variable);
   const std::string local_name = inherited == nullptr ? "" : inherited;
   resolved_target p = at(url, local_name);
+  p.url = with_libpq_password(url);
   p.local_name = local_name;
   if (const char* const warnings = std::getenv(setting_warnings_variable)) {
     p.setting_warnings = local::warnings_from_json(warnings);
@@ -117,6 +129,13 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
   const connection_string::translation given = parse(target);
   for (const std::string& note : given.notes) fmt::print(stderr, "note: {}\n", note);
   const config::target& wanted = given.target;
+  if (has_password_command() && !wanted.hosts.empty() && wanted.user.empty() &&
+      wanted.password.empty()) {
+    fmt::print(stderr,
+               "note: not using the password command for {}, because that URL has no user; write "
+               "USER@HOST, or default@HOST for Redis\n",
+               wanted.redacted());
+  }
   if (wanted.scheme != "local") return at_url(given.url);
   const std::string name = local_name_in(given);
   const bool parts = needs.links || (needs.partition && local::can_partition(wanted.path));

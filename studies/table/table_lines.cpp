@@ -251,7 +251,7 @@ std::vector<named_target> read_targets(const table_options& g) {
 
 std::vector<std::string> chosen_targets(const table_options& g) {
   std::vector<std::string> all = g.targets;
-  if (!g.targets_file.empty()) {
+  if (all.empty() && !g.targets_file.empty()) {
     for (const named_target& t : read_targets_file(g.targets_file)) {
       if (wanted(g, t.name)) all.push_back(t.target);
     }

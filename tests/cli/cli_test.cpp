@@ -48,6 +48,11 @@ std::vector<std::string> brief_shipped(const std::string& job, const std::string
   auto words = with_settings(brief({"run", job, "--on", target, "--out", out}),
                              {"warmup=0s", "give_up_after=60s"});  // also the limit of a login
   const std::string name = fs::path(job).stem();
+  if (name == "flash_sale" || name == "spike") {  // these jobs set their own length
+    for (auto word = words.begin(); word != words.end();) {
+      word = word->starts_with("stop.") ? words.erase(word - 1, word + 1) : word + 1;
+    }
+  }
   if (name == "transfer") words = with_settings(words, {"key_order=sorted"});
   if (name == "many_keys") words = with_settings(words, {"keys=uniform(20000)"});
   const bool keeps_its_waits = name == "long_hold_renewed" || name == "standby" || name == "mixed";

@@ -67,6 +67,8 @@ class Quick(Case):
     def test_even_arrivals_that_never_meet_are_pointed_out(self):
         run = ("run", *STOCK, "--on", self.mysql.url, "--lock", OPTIMISTIC, "--rate")
         self.assertIn("for random arrivals, use --rate 10/s:random", self.call(*run, "10/s").text)
+        staged = self.call("run", "small.yaml", "--on", self.redis.url, "--stage", "2s:20/s")
+        self.assertIn("for random arrivals, use --set load.loop=poisson", staged.text)
         self.assertNotIn("evenly spaced", self.call(*run, "167/s:random").text)
         meeting = self.call("run", "small.yaml", "--on", self.redis.url, "--rate", "200/s",
                             "--hold", "8ms")
@@ -123,16 +125,35 @@ class Quick(Case):
 
     def test_all_errors_of_a_job_are_reported_together(self):
         (self.path / "typos.yaml").write_text(
-            JOB + "leese: 1s\nwiat: 1s\noperations: {a: {weight: 1, hodl: 1ms, kyes: one}}\n")
+            JOB + "lock: luaa\nleese: 1s\nwiat: 1s\noperations: {a: {weight: 1, hodl: 1ms, kyes: one}}\n")
         for command in (("run",), ("table",), ("capacity", "--slo", "p99<1s"), ("job", "explain"),
                         ("gate", "--candidate", "hold=1ms"), ("faults",)):
             error = self.refusal(*command, "typos.yaml", "--set", "sede=1", "--hold", "5")
-            for typo in ("leese", "wiat", "hodl", "kyes", "sede", "--hold"):
+            for typo in ("luaa", "leese", "wiat", "hodl", "kyes", "sede", "--hold"):
                 self.assertIn(typo, error, command)
+
+    def test_everything_that_does_not_fit_a_lock_is_reported_together(self):
+        error = self.refusal("run", "small.yaml", "--on", self.redis.url, "--lock", "setnx", "--set",
+                             "read_share=0.5", "--set", "options.nope=1", "--set", "reentrancy=2")
+        self.assertRegex(error, "3 errors: read_share: .* options.nope: .* reentrancy: ")
+
+    def test_a_side_of_a_gate_takes_a_rate_and_a_number_of_clients(self):
+        gate = self.start("gate", "small.yaml", "--on", self.redis.url, "--quick", "--out", "out",
+                          "--baseline", "clients=6 rate=90/s:random", "--candidate", "clients=6")
+        wait_for(lambda: gate.poll() is not None or self.runs("out"), "the baseline")
+        gate.send_signal(signal.SIGINT)
+        self.finish(gate)
+        self.assertRegex(self.runs("out")[0]["provenance"]["job"],
+                         r"(?s)loop: poisson.*instances: 2.*clients: 3.*rate: 90/s")
 
     def test_a_setting_without_effect_is_refused_with_its_cause(self):
         self.assertRegex(self.refusal("run", "spike", "--on", "memory:", "--duration", "1s"),
                          "--duration: has no effect, because load.stages")
+        run = ("run", "small.yaml", "--on", "memory:")
+        self.assertIn("--duration sets the exact length",
+                      self.refusal(*run, "--duration", "1s", "--set", "stop.samples=9999"))
+        self.assertIn("--rate: contradicts load.loop=open",
+                      self.refusal(*run, "--rate", "9:random", "--set", "load.loop=open"))
         self.assertRegex(self.refusal("table", "--locks", "lua,setnx", "--set", "lock=redis/getset"),
                          "--set lock: cannot be combined with --locks")
 

@@ -145,6 +145,21 @@ class Quick(PasswordCase):
                                  url.replace("//@", "//"), env={"SECRET": password or ""})
                 self.assertIn("ValueError: the library has logged in", done.text)
 
+    def test_an_adapter_gets_the_password_of_pgpassword(self):
+        servers = self.enterContext(Servers("postgres"))
+        password = urlsplit(servers.url).password
+        connect = 'import os; del os.environ["PGPASSWORD"]; psycopg2.connect(setup.url).close()'
+        (self.path / "library.py").write_text(
+            LIBRARY_ADAPTER.format(module="psycopg2", connect=connect))
+        done = self.call("run", "small.yaml", "--client", "library.py", "--on",
+                         servers.url.replace(f":{password}@", "@"), env={"PGPASSWORD": password})
+        self.assertIn("ValueError: the library has logged in", done.text)
+
+    def test_a_password_command_that_is_not_used_gets_a_note(self):
+        done = self.call("run", "small.yaml", "--on", f"redis://{self.host}", "--password-command",
+                         "echo unused")
+        self.assertIn("not using the password command", done.text)
+
     def test_the_questions_of_the_readme(self):
         shorter = {"table": "--repeats 1 --duration 300ms", "run": "--duration 1s",
                    "capacity": "--budget 20s --cell 4s", "gate": "--quick",

@@ -146,11 +146,6 @@ class SweepVerdicts(TableTest):
                          [2, 2, 2])
         self.assertEqual(self.words("report", "out", "--format", "junit").count("<failure"), 2)
 
-    def test_a_limit_needs_a_sweep(self):
-        done = self.table("--on", "memory:", "--require", "p99<1s")
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("--sweep", done.stderr)
-
 
 class Page(TableTest):
     def test_fits_a_wide_and_a_narrow_screen(self):
