@@ -171,8 +171,12 @@ TEST_F(gate_command, keeps_passwords_to_itself) {
   EXPECT_TRUE(passed_or_noisy(e));
   EXPECT_THAT(e.out + e.err, Not(HasSubstr(target->password)));
   EXPECT_THAT(files_with(out(), target->password), testing::IsEmpty());
-  const fs::path session = only_folder(out());
-  EXPECT_FALSE(files_with(session, "password-env=LOCKMARK_GATE_PASSWORD").empty());
+  // Each run records its own command line.
+  EXPECT_FALSE(files_with(only_folder(out()), "\"--quiet\"").empty());
+  for (const auto& file : fs::recursive_directory_iterator(out())) {
+    if (file.path().filename() != "run.json") continue;
+    EXPECT_THAT(read_json(file.path())["run"]["arguments"], Not(testing::Contains("--on")));
+  }
 }
 
 TEST_F(gate_command, explains_what_it_cannot_do) {

@@ -48,7 +48,7 @@ class Commands(unittest.TestCase):
         self.play("faults", range(20))
 
     def test_gate(self):
-        self.play("gate", range(8))
+        self.play("gate", [*range(8), 13, 21, 181])
 
     def test_capacity(self):
         self.play("capacity", range(8))

@@ -44,10 +44,10 @@ TEST(gate_side, keeps_the_total_of_clients_with_its_own_instances) {
   apply_load_words(same, "4", config::default_job());
   EXPECT_EQ(same.set.back(), "hold=1ms");
   gate_side fewer = read_side(common, "candidate", {"load.instances=2"});
-  keep_client_total(fewer, "4", config::default_job());
+  apply_load_words(fewer, "4", config::default_job());
   EXPECT_EQ(fewer.set.back(), "load.clients=2");
   gate_side uneven = read_side(common, "candidate", {"load.instances=3"});
-  EXPECT_THROW(keep_client_total(uneven, "4", config::default_job()), usage_error);
+  EXPECT_THROW(apply_load_words(uneven, "4", config::default_job()), usage_error);
 }
 
 TEST(gate_side, that_is_none_is_explained) {
