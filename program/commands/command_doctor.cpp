@@ -119,7 +119,7 @@ int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
   const job_template source(g.job);
   const config::job job = job_with_lock(c.known, source, g);
-  report_unused(unused_settings(source, g, job), false);
+  report_unused(unused_settings(source, g, job), g);
   preview_trace(job);
   const std::string target = target_for(g.required_target(), is_own_client(job.lock));
   doctor_report r = diagnose_target(c.known, resolve_target(target), job);

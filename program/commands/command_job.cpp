@@ -49,7 +49,7 @@ int tell(const context& c, const job_options& g) {
   }
   const job_template source(g.job);
   const named_job job = {found.name, job_with_lock(c.known, source, g)};
-  report_unused(unused_settings(source, g, job.job), false);
+  report_unused(unused_settings(source, g, job.job), g);
   if (g.what == "show") {
     print_result(without_logins(config::print_job(job.job)));
   } else {

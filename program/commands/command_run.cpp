@@ -172,7 +172,7 @@ int run_one_job(const context& c, const run_options& g) {
   const bool is_side_of_gate = std::getenv(dependency_memo_variable) != nullptr ||
                                std::getenv(gate_channel::variable) != nullptr;
   const auto check_settings = [&] {
-    if (!is_side_of_gate) report_unused(unused_settings(source, g, plan.job), g.output.quiet);
+    if (!is_side_of_gate) report_unused(unused_settings(source, g, plan.job), g);
   };
   if (g.explain) {
     check_settings();

@@ -114,13 +114,14 @@ std::vector<unused_setting> unused_settings(const job_template& source,
   return unused;
 }
 
-void report_unused(const std::vector<unused_setting>& all, bool quiet) {
+void report_unused(const std::vector<unused_setting>& all, const command_options& given) {
   std::vector<std::string> errors;
   for (const unused_setting& s : all) {
-    if (s.is_error) errors.push_back(s.source + ": has no effect, because " + s.reason);
+    if (s.is_error && given.resume.empty())
+      errors.push_back(s.source + ": has no effect, because " + s.reason);
   }
   if (!errors.empty()) throw usage_error(config::error_list(distinct(errors)));
-  if (quiet) return;
+  if (given.output.quiet) return;
   for (const std::string& reason : distinct(all, &unused_setting::reason)) {
     std::vector<std::string> sources;
     for (const unused_setting& s : all) {

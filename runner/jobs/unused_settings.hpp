@@ -43,7 +43,8 @@ std::vector<unused_setting> unused_settings(const job_template& source,
                                             std::span<const replaced_keys> replaced = {},
                                             std::string_view reason_of_command = {});
 
-// Throws a usage_error that lists the errors. Without any, prints the notes unless `quiet`.
-void report_unused(const std::vector<unused_setting>& all, bool quiet);
+// Throws a usage_error that lists the errors. Without any, prints the notes unless --quiet was
+// given. The options of --resume cannot be changed, so they only get notes.
+void report_unused(const std::vector<unused_setting>& all, const command_options& given);
 
 }  // namespace lockmark::cli

@@ -129,7 +129,7 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
   const config::job& first = rows.front().job.job;
   const auto replaced = std::span(replaced_by_search)
                             .first(replaced_by_search.size() - (first.trace_file.empty() ? 1 : 0));
-  report_unused(unused_settings(source, g, first, {}, replaced), g.output.quiet);
+  report_unused(unused_settings(source, g, first, {}, replaced), g);
   return rows;
 }
 

@@ -121,7 +121,7 @@ class fault_selector {
     for (const std::string& name : wanted_.scenarios) {
       if (is_own_scenario(name)) add_own_scenario(job_template(name), targets);
     }
-    report_unused(unused_, wanted_.output.quiet);
+    report_unused(unused_, wanted_);
     if (found_.trials.empty() && refusal_) std::rethrow_exception(refusal_);
     const bool has_own_client = std::ranges::any_of(
         subjects_, [](const fault_subject& s) { return is_own_client(s.lock->name); });

@@ -179,11 +179,19 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts,
   return all;
 }
 
+// Whether the value in the user's file replaces the gate's default. A resumed session goes on as it
+// began, and earlier releases did not use these values.
+template <class T>
+bool uses_file(const gate_plan& plan, const char* key, T config::job::* member) {
+  return plan.job.file_sets(key) &&
+         (!plan.resumed_job || *plan.resumed_job.*member == plan.job.draft().*member);
+}
+
 // Both sides must be measured in the same way, and another lockmark may not know this key.
 void add_cooldown(gate_plan& plan) {
   if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
   if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front().run).cooldown) return;
-  if (plan.job.file_sets("cooldown")) return;
+  if (uses_file(plan, "cooldown", &config::job::cooldown)) return;
   for (gate_side* side : {&plan.baseline, &plan.candidate}) {
     side->set.insert(side->set.begin(), "cooldown=true");
   }
@@ -207,12 +215,12 @@ std::vector<std::string> common_settings(const gate_options& g, const gate_plan&
   if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
   // The user's own warm-up applies, unless stored runs had another one.
   const bool keeps_warmup =
-      plan.job.file_sets("warmup") &&
+      uses_file(plan, "warmup", &config::job::warmup) &&
       (plan.stored.empty() ||
        job_of_stored_run(plan.stored.front().run).warmup == plan.job.draft().warmup);
   if (!keeps_warmup)
     changes.defaults.push_back("warmup=" + config::print_duration(warmup_of(g, plan)));
-  if (!plan.job.file_sets("floor")) changes.defaults.emplace_back("floor=50ms");
+  if (!uses_file(plan, "floor", &config::job::floor)) changes.defaults.emplace_back("floor=50ms");
   std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
   return plan.job.assignments(without_seed, changes);
 }
@@ -242,10 +250,10 @@ void complete_sides(const catalogue& known, const gate_options& g, gate_plan& pl
                                       "the gate chooses the length of its blocks (see --block)"),
                       std::back_inserter(unused));
   }
-  report_unused(unused, g.output.quiet);
+  report_unused(unused, g);
 }
 
-gate_plan plan_of(const catalogue& known, gate_options& g) {
+gate_plan plan_of(const catalogue& known, gate_options& g, const result_index& index) {
   if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
     throw usage_error(
         "nothing to compare; describe the two sides, as in --baseline on=redis://old --candidate "
@@ -257,6 +265,8 @@ gate_plan plan_of(const catalogue& known, gate_options& g) {
   for (std::string& name : g.compared) name = gate::released_name(name);
   gate_plan plan{.job = job_or_replay(g.job, g)};
   plan.job.check_values(g);
+  if (!index.jobs.empty())
+    plan.resumed_job = config::draft_job(index.jobs.begin()->second, "the saved job");
   gate_side common;
   common.program = this_lockmark;
   common.target = g.target();
@@ -343,7 +353,7 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
   }
   if (!g.history.empty()) append(g.history, "");
   if (otava) check_input_size(g.history, max_result_bytes);
-  gate_plan plan = plan_of(c.known, g);
+  gate_plan plan = plan_of(c.known, g, runs.folder().index());
   if (!runs.host().starts_processes()) plan.in_process = true;
   label_hidden_sides(g, plan, runs.folder().index());
   // A resumed session needs the same order of the sides.

@@ -223,7 +223,7 @@ void table_maker::check_rows() {
       }
     }
   }
-  report_unused(of_all_rows(unused), given_.output.quiet);
+  report_unused(of_all_rows(unused), given_);
   if (!can_run && first_problem) std::rethrow_exception(first_problem);
   runner_.folder().require_failed_rows(row_names);
   warn_of_unused_locks(context_.known, given_, chosen_targets(given_), lock_names);

@@ -67,8 +67,9 @@ class Batches(unittest.TestCase):
             source = source.replace(f"# {place}", statement)
         self.lines = source.splitlines()
         (self.folder / "lock.py").write_text(source)
-        brief = ["warmup=0s", "floor=0s", "stop.duration=500ms", "stop.samples=100"]
-        brief.append(f"probe={str(probe).lower()}")
+        brief = ["warmup=0s", "floor=0s", f"probe={str(probe).lower()}"]
+        if command != "capacity":  # a search chooses the length of its runs
+            brief += ["stop.duration=500ms", "stop.samples=100"]
         done = subprocess.run(
             ["sh", "-c", 'TESTED_PID=$$ exec "$@"', "sh",
              self.binary, command, words[0], "--on", "local:redis", "--client", "lock.py",

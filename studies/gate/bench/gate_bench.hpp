@@ -38,6 +38,7 @@ struct gate_plan {
   std::uint64_t seed = 0;  // of the order of the sides, and of the load
   bool has_short_blocks = false;
   bool is_quick = false;
+  std::optional<config::job> resumed_job{};  // of one side, as the folder of --resume has it
   bool may_cut_blocks = true;  // of a slow candidate; false if the user has set stop.at_most
 };
 
