@@ -82,14 +82,6 @@ void add_duration(std::vector<std::string>& set, const std::string& length,
     return std::ranges::count(later, key, key_in) > 0;
   };
   if (is_set("stop.duration") || is_set("stop.at_most")) return;
-  for (const auto& [key, member] : {std::pair{"stop.samples", &config::job::stop_samples},
-                                    {"stop.owner_changes", &config::job::stop_owner_changes}}) {
-    if (count_set_by(later, key, member).value_or(0) == 0) continue;
-    throw usage_error(
-        "--set {}: has no effect, because --duration sets the exact length; for a minimum, use "
-        "--set stop.duration",
-        key);
-  }
   set.push_back(setting_of("--duration", "stop.at_most", in_seconds_if_bare(length)));
 }
 

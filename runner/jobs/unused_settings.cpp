@@ -85,6 +85,13 @@ bool is_needed(const job_template& source, command_options given, const std::str
   }
 }
 
+// Whether the job has this minimum, but ends without waiting for it.
+bool is_cut_off(const command_options& given, const config::job& job, std::string_view key) {
+  const bool is_minimum = (key == "stop.samples" && job.stop_samples > 0) ||
+                          (key == "stop.owner_changes" && job.stop_owner_changes > 0);
+  return is_minimum && !given.load.duration.empty() && job.stop_at_most == job.stop_duration;
+}
+
 }  // namespace
 
 std::vector<unused_setting> unused_settings(const job_template& source,
@@ -103,7 +110,11 @@ std::vector<unused_setting> unused_settings(const job_template& source,
       return matches_any(r.keys, key) &&
              (r.unless.empty() || !matches_any(r.unless, printed_value(wanted, key)));
     });
-    if (rule == rules.end() && wanted == job) continue;
+    if (rule == rules.end() && wanted == job) {
+      if (is_cut_off(given, job, key))
+        unused.push_back({setting.source, "--duration sets the exact length"});
+      continue;
+    }
     std::string_view reason = rule == rules.end() ? reason_of_job(job, key) : rule->reason;
     if (reason.empty()) reason = reason_of_command;
     if (reason.empty()) reason = "other options replace it";

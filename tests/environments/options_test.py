@@ -150,8 +150,8 @@ class Quick(Case):
         self.assertRegex(self.refusal("run", "spike", "--on", "memory:", "--duration", "1s"),
                          "--duration: has no effect, because load.stages")
         run = ("run", "small.yaml", "--on", "memory:")
-        self.assertIn("--duration sets the exact length",
-                      self.refusal(*run, "--duration", "1s", "--set", "stop.samples=9999"))
+        self.assertIn("not using --set stop.samples, because --duration sets the exact length",
+                      self.call(*run, "--duration", "1s", "--set", "stop.samples=9999").text)
         self.assertIn("--rate: contradicts load.loop=open",
                       self.refusal(*run, "--rate", "9:random", "--set", "load.loop=open"))
         self.assertRegex(self.refusal("table", "--locks", "lua,setnx", "--set", "lock=redis/getset"),
