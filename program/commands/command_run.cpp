@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -164,15 +165,21 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   return g.output.format == "junit" ? runs.finish(result) : runs.finish_printed(result);
 }
 
+// A gate passes its own defaults with --set too, so they must not be refused. Gates before 7427d920
+// set no variable for a job with stages or a trace, but always pass the same arguments.
+bool is_side_of_gate(const run_options& g) {
+  const bool has_arguments_of_gate = g.output.quiet && !g.set.empty() &&
+                                     key_in(g.set.front()) == "seed" &&
+                                     std::ranges::count(g.set, "floor=50ms") > 0;
+  return has_arguments_of_gate || std::getenv(dependency_memo_variable) != nullptr;
+}
+
 int run_one_job(const context& c, const run_options& g) {
   const job_template source = job_or_replay(g.job, g);
   const planned_run plan{
       .row = source.name(), .scenario = source.name(), .job = job_with_lock(c.known, source, g)};
-  // A gate has checked the user's settings, and passes its own defaults with --set too.
-  const bool is_side_of_gate = std::getenv(dependency_memo_variable) != nullptr ||
-                               std::getenv(gate_channel::variable) != nullptr;
   const auto check_settings = [&] {
-    if (!is_side_of_gate) report_unused(unused_settings(source, g, plan.job), g);
+    if (!is_side_of_gate(g)) report_unused(unused_settings(source, g, plan.job), g);
   };
   if (g.explain) {
     check_settings();
