@@ -8,7 +8,7 @@
 
 #include "harness/base/files.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "runner/context.hpp"
 
 namespace lockmark::cli {

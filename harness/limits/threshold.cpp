@@ -7,10 +7,10 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/report/figures.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/operations.hpp"
-#include "harness/report/run_numbers.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/operations.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/run_numbers.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::gate {

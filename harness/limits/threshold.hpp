@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "harness/config/parsed.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/result/live.hpp"
 
 namespace lockmark::gate {

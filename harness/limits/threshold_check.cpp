@@ -1,10 +1,10 @@
 #include "harness/limits/threshold_check.hpp"
 
 #include "harness/config/job.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/operations.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_numbers.hpp"
+#include "harness/report/rows/operations.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/run_numbers.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "harness/metrics/family_builder.hpp"
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::metrics {
 

@@ -12,7 +12,7 @@
 
 #include "harness/config/operations.hpp"
 #include "harness/metrics/family_builder.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "harness/result/build_info.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/run/run_job.hpp"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "harness/metrics/families.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 
 namespace lockmark::metrics {
 

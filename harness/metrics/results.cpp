@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "harness/report/cross_check.hpp"
+#include "harness/report/rows/cross_check.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::metrics {

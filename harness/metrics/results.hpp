@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "harness/metrics/family_builder.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::metrics {
 

@@ -1,19 +1,23 @@
 lockmark_library(lm_report OPTIMIZE Og
-  SOURCES cause.cpp caveats.cpp cross_check.cpp escape.cpp figures.cpp formats.cpp
-    hold_timeline.cpp junit.cpp load_text.cpp markdown.cpp names.cpp operations.cpp output.cpp
-    provenance.cpp ranking.cpp read.cpp
-    record.cpp row.cpp run_brief.cpp run_numbers.cpp run_screen.cpp run_text.cpp text.cpp
-    timeline.cpp verdict_view.cpp wait_text.cpp wrap.cpp
+  SOURCES output.cpp provenance.cpp verdict_view.cpp data/record.cpp data/timeline.cpp
+    junit/junit.cpp junit/run_case.cpp
+    rows/cause.cpp rows/caveats.cpp rows/cross_check.cpp rows/figures.cpp rows/names.cpp
+    rows/operations.cpp rows/ranking.cpp rows/read.cpp rows/row.cpp
+    run/hold_timeline.cpp run/load_text.cpp run/run_brief.cpp run/run_screen.cpp run/run_text.cpp
+    run/wait_text.cpp
     sheet/cell_pictures.cpp sheet/chart.cpp sheet/label_layout.cpp sheet/sheet_html.cpp
     sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp sheet/terminal_table.cpp
     sheet/timeline_picture.cpp
+    text/escape.cpp text/formats.cpp text/markdown.cpp text/run_numbers.cpp text/text.cpp
+    text/wrap.cpp
   USES lm_base lm_stats lm_templates lm_verdict nlohmann_json::nlohmann_json)
-lockmark_templates(lm_report lockmark::report)
+lockmark_templates(lm_report lockmark::report run)
+lockmark_templates(lm_report lockmark::report::junit_file junit)
 lockmark_templates(lm_report lockmark::report::sheet_page sheet)
 lockmark_test(report_test
-  SOURCES cause_test.cpp caveats_test.cpp escape_test.cpp hold_timeline_test.cpp junit_test.cpp
-    read_test.cpp run_text_test.cpp schema_test.cpp text_test.cpp timeline_test.cpp
-    run_brief_test.cpp wait_text_test.cpp
-    sheet/sheet_test.cpp
+  SOURCES data/timeline_test.cpp junit/junit_test.cpp rows/cause_test.cpp rows/caveats_test.cpp
+    rows/read_test.cpp rows/schema_test.cpp run/hold_timeline_test.cpp run/run_brief_test.cpp
+    run/run_text_test.cpp run/wait_text_test.cpp sheet/sheet_test.cpp text/escape_test.cpp
+    text/text_test.cpp
   USES lm_sample_result lm_report lm_run LABELS unit)
 add_subdirectory(html)

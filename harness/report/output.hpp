@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/style.hpp"
 #include "harness/report/test_case.hpp"
+#include "harness/report/text/style.hpp"
 
 namespace lockmark::report {
 
@@ -38,6 +38,10 @@ struct output {
 };
 
 sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
+
+// Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
+// It adds nothing that the conclusion already says.
+void add_verdict(sheet& to);
 
 // Its cases, and one more for the whole command if none of them is as bad as its verdict.
 std::vector<test_case> junit_cases(const output& result);

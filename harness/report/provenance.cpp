@@ -3,8 +3,7 @@
 #include <fmt/core.h>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -105,6 +104,14 @@ std::vector<std::string> provenance_lines(const provenance& p, language in) {
        {"origin_clients", p.client_version}});
   if (p.relayed) lines.push_back(text_of({"origin_relayed", {}}, in));
   return lines;
+}
+
+record provenance_fields(const provenance& p) {
+  return {{"started_utc", text_or_null(p.started_utc)},
+          {"cpu", text_or_null(p.cpu)},
+          {"server_version", text_or_null(p.server_version)},
+          {"client_version", text_or_null(p.client_version)},
+          {"lockmark_version", text_or_null(p.lockmark_version)}};
 }
 
 void add_provenance(const provenance& p, test_case& to) {

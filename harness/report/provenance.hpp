@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/test_case.hpp"
 
 namespace lockmark::report {
@@ -34,6 +35,8 @@ provenance combined(const std::vector<provenance>& all);
 
 // Lines for people. Empty if nothing is known.
 std::vector<std::string> provenance_lines(const provenance& p, language in = language::english);
+
+record provenance_fields(const provenance& p);
 
 // Sets the start time, and adds the other members as properties.
 void add_provenance(const provenance& p, test_case& to);

@@ -4,14 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/record.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/test_case.hpp"
+#include "harness/report/text/style.hpp"
 #include "harness/verdict/verdict.hpp"
 
 namespace lockmark::report {
-
-struct sheet;
 
 tone tone_of(const verdicts::verdict& v);
 
@@ -24,10 +22,6 @@ void set_result(test_case& c, const verdicts::verdict& v, const std::string& mes
 
 // For something that does not apply, and so has no obligations.
 void set_not_applicable(test_case& c, std::string type, std::string message);
-
-// Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
-// It adds nothing that the conclusion already says.
-void add_verdict(sheet& to);
 
 // A sentence for each limit.
 std::vector<std::string> limit_lines(const verdicts::verdict& v);

@@ -7,7 +7,7 @@
 
 #include "harness/metrics/results.hpp"
 #include "harness/report/html/page.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "harness/verdict/run_ledger.hpp"

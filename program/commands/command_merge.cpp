@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "harness/agents/merge_parts.hpp"
-#include "harness/report/read.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/read.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/result/folder.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/commands.hpp"

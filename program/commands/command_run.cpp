@@ -9,9 +9,9 @@
 #include <optional>
 
 #include "harness/report/html/page.hpp"
-#include "harness/report/junit.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/junit/junit.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/result/result_json.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "harness/doctor/diagnosis.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/text/style.hpp"
 
 namespace lockmark::cli {
 

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "harness/report/html/page.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/next_step.hpp"

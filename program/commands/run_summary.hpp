@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "program/options/commands.hpp"
 
 namespace lockmark::cli {

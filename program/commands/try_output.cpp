@@ -7,11 +7,12 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/hold_timeline.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/output.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/hold_timeline.hpp"
 #include "harness/report/sheet/parts.hpp"
+#include "harness/report/text/wrap.hpp"
 #include "harness/report/verdict_view.hpp"
-#include "harness/report/wrap.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::cli {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "harness/report/output.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 
 namespace lockmark::cli {
 

@@ -13,7 +13,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/password_command.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/foreign_folder.hpp"

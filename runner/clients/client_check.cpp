@@ -10,7 +10,7 @@
 #include "harness/base/interrupts.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/target.hpp"
-#include "harness/report/escape.hpp"
+#include "harness/report/text/escape.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/verdict/ledger.hpp"
 

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/wrap.hpp"
+#include "harness/report/text/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "harness/report/output.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/text/style.hpp"
 
 namespace lockmark::cli {
 

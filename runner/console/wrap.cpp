@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {

@@ -7,7 +7,7 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/run/client_demand.hpp"
 #include "runner/execution/traces.hpp"
 

@@ -9,7 +9,7 @@
 #include "harness/driver.hpp"
 #include "harness/limits/threshold.hpp"
 #include "harness/metrics/exporter.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/run/run_job.hpp"
 #include "runner/context.hpp"
 #include "runner/jobs/catalogue.hpp"

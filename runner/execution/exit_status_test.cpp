@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/result/result_json.hpp"
 #include "runner/execution/execute.hpp"
 

@@ -8,7 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/limits/threshold_check.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/verdict/run_ledger.hpp"
 

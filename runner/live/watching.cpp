@@ -9,7 +9,7 @@
 
 #include "harness/base/interrupts.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/run_names.hpp"
 

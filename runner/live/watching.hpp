@@ -9,7 +9,7 @@
 #include "harness/metrics/exporter.hpp"
 #include "harness/metrics/results.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {

@@ -2,8 +2,8 @@
 
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/report/read.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"
 

@@ -11,7 +11,7 @@
 
 #include "harness/base/client_code.hpp"
 #include "harness/config/job.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "runner/jobs/options.hpp"
 #include "runner/saving/result_index.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/run/lock_probe.hpp"
 #include "runner/servers/resolved_target.hpp"
 

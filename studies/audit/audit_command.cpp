@@ -18,7 +18,7 @@
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/measure/host.hpp"
-#include "harness/report/junit.hpp"
+#include "harness/report/junit/junit.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/result/build_info.hpp"
 #include "runner/console/output_file.hpp"

@@ -6,7 +6,7 @@
 
 #include "harness/base/interrupts.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "runner/jobs/run_names.hpp"
 #include "runner/servers/admins.hpp"
 #include "studies/audit/audit_subject.hpp"

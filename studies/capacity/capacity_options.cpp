@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/job_template.hpp"
 

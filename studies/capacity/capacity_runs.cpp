@@ -8,9 +8,9 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/load/worker.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/run_text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/server_causes.hpp"
 #include "studies/capacity/answer/words.hpp"

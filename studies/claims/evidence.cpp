@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/caveats.hpp"
+#include "harness/report/rows/caveats.hpp"
 
 namespace lockmark::claims {
 namespace {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/figures.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/stats/median.hpp"
 
 namespace lockmark::claims {

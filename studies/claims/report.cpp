@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/claims/summary.hpp"

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "harness/report/formats.hpp"
-#include "harness/report/hold_timeline.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/hold_timeline.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {

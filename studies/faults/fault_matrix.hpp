@@ -11,7 +11,7 @@
 
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::report {

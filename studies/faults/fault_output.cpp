@@ -6,10 +6,10 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/faults/fault_summary.hpp"

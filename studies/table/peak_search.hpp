@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::cli {
 

@@ -8,7 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/config/operations.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/run/run_job.hpp"
 #include "runner/jobs/row_labels.hpp"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "harness/report/junit.hpp"
+#include "harness/report/junit/junit.hpp"
 #include "harness/report/output.hpp"
 #include "studies/table/comparison/comparison.hpp"
 

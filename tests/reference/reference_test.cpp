@@ -13,7 +13,7 @@
 #include "harness/config/target.hpp"
 #include "harness/faults/kind.hpp"
 #include "harness/features.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "tests/support/test_program.hpp"
 

@@ -28,7 +28,7 @@ std::vector<finding_rule> finding_rules() {
                                                        "harness/measure/host.cpp",
                                                        "program/commands/help/",
                                                        "runner/console/wrap.cpp",
-                                                       "harness/report/run_numbers.cpp",
+                                                       "harness/report/text/run_numbers.cpp",
                                                        "studies/table/rows/footnotes.cpp"};
   return {
       {"id",

@@ -94,8 +94,8 @@ const std::vector<direction>& directions_at_the_edges() {
        .instead = "a run does not know where its workers are: the program gives it a worker pool"},
       {.in = {"harness/metrics/"},
        .forbidden = {"harness/async/", "harness/report/", "asio"},
-       .allowed = {"harness/report/figures.hpp", "harness/report/formats.hpp",
-                   "harness/report/row.hpp", "harness/report/cross_check.hpp"},
+       .allowed = {"harness/report/rows/figures.hpp", "harness/report/text/formats.hpp",
+                   "harness/report/rows/row.hpp", "harness/report/rows/cross_check.hpp"},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };
   return table;

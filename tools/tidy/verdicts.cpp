@@ -20,13 +20,13 @@ const std::vector<reserved_decision>& reserved_decisions() {
   static const std::vector<reserved_decision> table = {
       // The last three color a progress bar, a checklist and the direction of a change.
       {{"tone::good"},
-       {"harness/report/verdict_view.cpp", "harness/report/style.hpp",
+       {"harness/report/verdict_view.cpp", "harness/report/text/style.hpp",
         "runner/console/progress.cpp", "program/commands/doctor_report.cpp",
         "studies/table/comparison/changes.cpp"},
        "only a verdict is green: use report::tone_of()"},
       {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},
        {"harness/report/verdict_view.cpp", "harness/report/test_case.hpp",
-        "harness/report/junit.cpp"},
+        "harness/report/junit/junit.cpp"},
        "a JUnit case gets its outcome from report::set_result()"},
       {{"at(\"held\")", "\"verdict\", \"held\"", "/verdict/held"},
        {"harness/verdict/"},

@@ -8,7 +8,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/report/html/charts.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 
 namespace lockmark::report::html {
 namespace {

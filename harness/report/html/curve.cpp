@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "harness/report/html/charts.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::report::html {

@@ -10,7 +10,7 @@
 
 #include "harness/report/html/charts.hpp"
 #include "harness/report/html/template.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 
 namespace lockmark::report::html {
 namespace {

@@ -1,7 +1,7 @@
 // Rounds the numbers of charts.
 #pragma once
 
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report::html {
 

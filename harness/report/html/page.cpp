@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "harness/report/escape.hpp"
-#include "harness/report/hold_timeline.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/html/template.hpp"
-#include "harness/report/run_numbers.hpp"
+#include "harness/report/run/hold_timeline.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/text/escape.hpp"
+#include "harness/report/text/run_numbers.hpp"
 
 namespace lockmark::report::html {
 namespace {

@@ -4,14 +4,14 @@
 #include <cmath>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/cause.hpp"
 #include "harness/report/html/page_data.hpp"
-#include "harness/report/load_text.hpp"
-#include "harness/report/run_numbers.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/rows/cause.hpp"
+#include "harness/report/run/load_text.hpp"
+#include "harness/report/run/run_text.hpp"
+#include "harness/report/run/wait_text.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/text/run_numbers.hpp"
 #include "harness/report/verdict_view.hpp"
-#include "harness/report/wait_text.hpp"
 
 namespace lockmark::report::html {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "harness/report/html/course.hpp"
 #include "harness/report/html/look.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::report::html {
 

@@ -7,7 +7,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/report/html/page_data.hpp"
-#include "harness/report/wait_text.hpp"
+#include "harness/report/run/wait_text.hpp"
 
 namespace lockmark::report::html {
 namespace {

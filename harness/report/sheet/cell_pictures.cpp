@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/formats.hpp"
 #include "harness/report/sheet/parts.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report {
 namespace {

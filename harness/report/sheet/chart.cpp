@@ -6,11 +6,11 @@
 #include <cmath>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
 #include "harness/report/sheet/label_layout.hpp"
 #include "harness/report/sheet/parts.hpp"
 #include "harness/report/sheet/shell.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
-#include "harness/report/figures.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/text/style.hpp"
 #include "harness/verdict/verdict.hpp"
 
 namespace lockmark::report {

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <array>
 
-#include "harness/report/escape.hpp"
-#include "harness/report/formats.hpp"
 #include "harness/report/sheet/parts.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/text/escape.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {

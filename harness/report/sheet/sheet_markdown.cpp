@@ -1,9 +1,9 @@
 // A sheet as Markdown.
 #include <fmt/core.h>
 
-#include "harness/report/escape.hpp"
-#include "harness/report/markdown.hpp"
 #include "harness/report/sheet/parts.hpp"
+#include "harness/report/text/escape.hpp"
+#include "harness/report/text/markdown.hpp"
 
 namespace lockmark::report {
 namespace {

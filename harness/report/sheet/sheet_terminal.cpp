@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "harness/report/sheet/parts.hpp"
-#include "harness/report/wrap.hpp"
+#include "harness/report/text/wrap.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/text/style.hpp"
 
 namespace lockmark::report {
 

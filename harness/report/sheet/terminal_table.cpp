@@ -3,9 +3,9 @@
 #include <numeric>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/escape.hpp"
 #include "harness/report/sheet/parts.hpp"
-#include "harness/report/wrap.hpp"
+#include "harness/report/text/escape.hpp"
+#include "harness/report/text/wrap.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -7,9 +7,9 @@
 #include <set>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
 #include "harness/report/sheet/parts.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -9,11 +9,11 @@
 #include <sstream>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/formats.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/sheet/sheet.hpp"
-#include "harness/report/wrap.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/wrap.hpp"
 
 namespace lockmark::report {
 

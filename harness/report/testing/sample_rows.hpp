@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::report {
 

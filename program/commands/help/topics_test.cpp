@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/limits/threshold.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "studies/audit/stage/result.hpp"
 

@@ -8,11 +8,11 @@
 #include <cstdint>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/junit.hpp"
-#include "harness/report/markdown.hpp"
-#include "harness/report/read.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/junit/junit.hpp"
+#include "harness/report/rows/read.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/run_text.hpp"
+#include "harness/report/text/markdown.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/table.hpp"
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/junit.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/junit/junit.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "harness/verdict/run_ledger.hpp"

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/escape.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/text/escape.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/templates/fill.hpp"
 #include "studies/audit/report/formats.hpp"

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/read.hpp"
-#include "harness/report/record.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/rows/read.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 

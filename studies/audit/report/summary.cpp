@@ -6,7 +6,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 

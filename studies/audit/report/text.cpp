@@ -1,5 +1,5 @@
 // The result of an audit for a terminal or a log.
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 
 #include <fmt/format.h>
 

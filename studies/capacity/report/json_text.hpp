@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::capacity {
 

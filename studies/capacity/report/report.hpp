@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "harness/report/output.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "studies/capacity/model/findings.hpp"
 
 namespace lockmark::capacity {

@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
-#include "harness/report/row.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/run/run_text.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"

@@ -7,7 +7,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/report/provenance.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "studies/capacity/report/json_text.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"

@@ -6,7 +6,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::capacity {

@@ -5,9 +5,9 @@
 #include <fstream>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/operations.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/operations.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/stats/confidence.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/bench/gate_bench.hpp"

@@ -12,7 +12,7 @@
 #include "harness/base/files.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/job_template.hpp"

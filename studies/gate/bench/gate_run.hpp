@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "harness/base/child_process.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/servers/probe_memory.hpp"
 #include "studies/gate/bench/gate_side.hpp"

@@ -9,8 +9,8 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/text/formats.hpp"
 #include "runner/jobs/job_difference.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 

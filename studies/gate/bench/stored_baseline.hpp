@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 
 namespace lockmark::cli {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <fstream>
 
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/stats/hlog.hpp"
 
 namespace lockmark::gate {

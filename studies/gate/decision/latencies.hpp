@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "harness/report/figures.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/read.hpp"
 #include "studies/gate/decision/samples.hpp"
 
 namespace lockmark::gate {

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "harness/config/quantity.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/rows/figures.hpp"
 
 namespace lockmark::gate {
 namespace {

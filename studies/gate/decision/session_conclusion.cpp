@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/decision/large_effects.hpp"
 #include "studies/gate/decision/metric_names.hpp"

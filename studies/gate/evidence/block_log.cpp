@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/figures.hpp"
-#include "harness/report/formats.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/text/formats.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -4,9 +4,9 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/limits/threshold_check.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/operations.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/operations.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/text/formats.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
 #include "harness/report/provenance.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::gate {
 namespace {

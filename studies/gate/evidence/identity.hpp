@@ -4,7 +4,7 @@
 #include <string>
 
 #include "harness/config/job.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "harness/report/figures.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/read.hpp"
 #include "studies/gate/decision/decision.hpp"
 #include "studies/gate/decision/session.hpp"
 

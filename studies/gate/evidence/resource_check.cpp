@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::gate {
 namespace {

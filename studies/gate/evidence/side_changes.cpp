@@ -6,8 +6,8 @@
 #include <cmath>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/text.hpp"
-#include "harness/report/wait_text.hpp"
+#include "harness/report/run/wait_text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/stats/median.hpp"
 
 namespace lockmark::gate {

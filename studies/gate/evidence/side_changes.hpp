@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 
 namespace lockmark::gate {
 

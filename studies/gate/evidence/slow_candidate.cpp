@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "harness/report/formats.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::gate {

@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "harness/config/job.hpp"
-#include "harness/report/read.hpp"
+#include "harness/report/rows/read.hpp"
 
 namespace lockmark::gate {
 

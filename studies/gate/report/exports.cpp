@@ -6,8 +6,8 @@
 #include <map>
 #include <span>
 
-#include "harness/report/record.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/text/text.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

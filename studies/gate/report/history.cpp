@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/text/formats.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/report/junit.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/junit/junit.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
-#include "harness/report/record.hpp"
 #include "studies/gate/decision/error_rates.hpp"
 #include "studies/gate/decision/session.hpp"
 #include "studies/gate/evidence/identity.hpp"

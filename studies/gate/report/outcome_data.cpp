@@ -3,9 +3,9 @@
 #include <cmath>
 #include <limits>
 
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/text/formats.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/saved.hpp"
 #include "studies/gate/evidence/metrics.hpp"

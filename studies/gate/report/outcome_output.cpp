@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/gate/report/outcome_sheet.hpp"
 

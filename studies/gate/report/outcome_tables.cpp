@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"

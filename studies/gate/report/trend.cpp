@@ -8,10 +8,10 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/figures.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/rows/figures.hpp"
 #include "harness/report/sheet/sheet.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/row.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/rows/row.hpp"
+#include "harness/report/text/style.hpp"
 
 namespace lockmark::report {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/cross_check.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/cross_check.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::report {
 

@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"

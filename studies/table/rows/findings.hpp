@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "studies/table/rows/footnotes.hpp"
 

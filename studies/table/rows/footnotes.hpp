@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 
 namespace lockmark::report {
 

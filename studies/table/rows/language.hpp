@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "harness/base/messages.hpp"
-#include "harness/report/wrap.hpp"
+#include "harness/report/text/wrap.hpp"
 
 namespace lockmark::report {
 

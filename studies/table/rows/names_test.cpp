@@ -1,6 +1,6 @@
 // The names of external clients, and the provenance in the reports of runs.
-#include "harness/report/junit.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/junit/junit.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "studies/table/testing/rendered_rows.hpp"

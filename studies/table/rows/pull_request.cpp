@@ -4,7 +4,8 @@
 #include <functional>
 #include <iterator>
 
-#include "harness/report/markdown.hpp"
+#include "harness/report/output.hpp"
+#include "harness/report/text/markdown.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/table/rows/table.hpp"
 

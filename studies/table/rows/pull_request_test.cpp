@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/markdown.hpp"
-#include "harness/report/run_text.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/report/testing/sample_rows.hpp"
+#include "harness/report/text/markdown.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "studies/table/rows/table.hpp"

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/table/rows/findings.hpp"
 

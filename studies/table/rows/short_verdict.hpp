@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::report {

@@ -1,10 +1,10 @@
 // Emphasis: only on what deserves it, none by default, and without disturbing columns.
-#include "harness/report/style.hpp"
+#include "harness/report/text/style.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/run_text.hpp"
+#include "harness/report/run/run_text.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"

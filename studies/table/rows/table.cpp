@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/record.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/table/rows/summary.hpp"
 

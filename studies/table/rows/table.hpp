@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "harness/report/output.hpp"
-#include "harness/report/row.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "studies/table/rows/language.hpp"
 

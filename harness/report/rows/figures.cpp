@@ -1,0 +1,563 @@
+#include "harness/report/rows/figures.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <cmath>
+#include <stdexcept>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/check/progress_thresholds.hpp"
+#include "harness/report/text/text.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr std::string_view response_quantiles = "/quantiles/response/quantiles";
+constexpr std::string_view commands_path = "/cost_per_acquire/client_commands_per_grant";
+
+// The value at the pointer; null if a value on the way is null, or a list is too short.
+const json& look_up(const json& content, std::string_view path, bool may_lack) {
+  static const json none;
+  const json* at = &content;
+  while (!path.empty() && !at->is_null()) {
+    path.remove_prefix(1);
+    const std::string_view key = path.substr(0, path.find('/'));
+    path.remove_prefix(key.size());
+    if (at->is_array()) {
+      std::size_t n = 0;
+      std::from_chars(key.data(), key.data() + key.size(), n);
+      at = n < at->size() ? &(*at)[n] : &none;
+    } else if (may_lack && !at->contains(key)) {
+      return none;
+    } else {
+      at = &at->at(std::string(key));
+    }
+  }
+  return *at;
+}
+
+reading read_quantile(const figure& f, const json& list) {
+  for (const json& entry : list) {
+    if (entry.at("q").get<double>() != f.q) continue;
+    if (!entry.at("supported").get<bool>()) return {.too_few = whole_number(entry.at("n"))};
+    const auto time = time_of(entry.at("value_ns"));
+    if (!time) return {};
+    return {static_cast<double>(time->ns), time->censored, {}, entry.value("refused", false)};
+  }
+  return {};
+}
+
+// Commands of all clients: grants times the cost of each.
+reading commands_per_second(const json& content) {
+  const reading tps = read_figure(known_figure("tps"), content);
+  const reading each = read_figure(known_figure("commands"), content);
+  if (!tps.value || !each.value) return {};
+  return {*tps.value * *each.value};
+}
+
+reading error_rate(const json& content) {
+  const call_counts calls = calls_of(content);
+  if (calls.all == 0) return {};
+  return {static_cast<double>(calls.failed) / static_cast<double>(calls.all)};
+}
+
+// Attempts that never left the backlog belong to no client. Whichever clients they were meant for,
+// the worst one did no better than all of them together.
+reading worst_success(const json& content) {
+  const json& worst = look_up(content, "/fairness/worst_success/rate", true);
+  if (worst.is_null()) return {};
+  const double all = read_figure(known_figure("success_rate"), content).value.value_or(1);
+  return {std::min(worst.get<double>(), all)};
+}
+
+// The slowest recovery from a fault, or before format 1.21 the first. Without a further grant, it
+// is longer than the run saw. For a standby job, it is the slowest takeover.
+reading recovery(const json& content) {
+  if (look_up(content, "/standby", true).is_object()) {
+    const auto takeover = time_of(content.at("standby").at("takeover_ns"));
+    return takeover ? reading{static_cast<double>(takeover->ns), takeover->censored} : reading{};
+  }
+  if (!content.contains("faults") || content.at("faults").empty()) return {};
+  const json& faults = content.at("faults");
+  if (const json& first = faults.front(); !first.contains("blocked_ns")) {
+    if (!first.at("recovery_ns").is_null()) return recovery_of(first);
+    const double window_s = content.at("run").at("window_s");
+    return {1e9 * (window_s - first.at("at_s").get<double>()), true};
+  }
+  const auto rank = [](const json& f) {
+    return std::pair(f.at("harmless") == false, recovery_of(f).value);
+  };
+  const json& worst = *std::ranges::max_element(faults, {}, rank);
+  const auto is_open = [&worst](const json& f) {
+    return f.at("harmless") == worst.at("harmless") && recovery_of(f).censored;
+  };
+  if (std::ranges::none_of(faults, is_open)) return recovery_of(worst);
+  double blocked_ns = 0;
+  for (const json& f : faults) blocked_ns = std::max(blocked_ns, f.value("blocked_ns", 0.0));
+  return {blocked_ns, true};
+}
+
+// A server may break a deadlock before the checker sees its cycle.
+reading deadlock_count(const json& content) {
+  if (!content.contains("deadlocks")) return {};
+  const json& found = content.at("deadlocks");
+  if (found.is_null()) return {0};
+  return {static_cast<double>(
+      std::max(whole_count(found.at("cycles")), whole_count(found.at("aborted_attempts"))))};
+}
+
+constexpr std::array registry{
+    figure{.name = "success_rate",
+           .words = "success rate",
+           .in = unit::share,
+           .is = better::more,
+           .path = "/success_rate",
+           .column = {"success rate", "获取成功率", "success", 6},
+           .csv = "success_rate",
+           .json = "/success_rate",
+           .gate = {"success_rate", 0.005, 4}},
+    figure{.name = "tps",
+           .words = "grants per second",
+           .in = unit::rate,
+           .is = better::more,
+           .path = "/tps",
+           .column = {"TPS", "TPS", "", always_shown},
+           .csv = "tps",
+           .json = "/tps",
+           .chart = {"Throughput",
+                     "Grants per second. A pale bar was limited by the load generator, so the lock "
+                     "is at least that fast. A striped bar marks a failed, INVALID or incomplete "
+                     "run and should not be compared.",
+                     "grants per second"},
+           .gate = {"throughput", 0.05, 3}},
+    figure{.name = "samples",
+           .words = "attempts",
+           .in = unit::count,
+           .path = "/samples",
+           .column = {"samples", "样本数", "", 3},
+           .csv = "samples",
+           .json = "/samples"},
+    figure{.name = "p50",
+           .words = "p50 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.5,
+           .column = {"p50", "p50", "", 10},
+           .csv = "p50_ns",
+           .json = "/acquire_ns/p50",
+           .gate = {"acquire_p50", 0.05, 1}},
+    figure{.name = "p90",
+           .words = "p90 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.9,
+           .csv = "p90_ns",
+           .json = "/acquire_ns/p90"},
+    figure{.name = "p95",
+           .words = "p95 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.95},
+    figure{.name = "p99",
+           .words = "p99 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.99,
+           .column = {"p99", "p99", "", 12},
+           .csv = "p99_ns",
+           .json = "/acquire_ns/p99",
+           .gate = {"acquire_p99", 0.10, 2}},
+    figure{.name = "p99.9",
+           .words = "p99.9 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.999,
+           .column = {"p99.9", "p99.9", "", 4},
+           .csv = "p999_ns",
+           .json = "/acquire_ns/p999"},
+    figure{.name = "p99.99",
+           .words = "p99.99 latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = response_quantiles,
+           .q = 0.9999},
+    figure{.name = "max",
+           .words = "maximum latency",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/max_ns",
+           .csv = "max_ns",
+           .json = "/acquire_ns/max"},
+    figure{.name = "handoff_p50",
+           .words = "p50 hand-off time",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/handoff/transfer/p50_ns",
+           .column = {"hand-off p50", "交接 p50", "hand-off", 9},
+           .csv = "handoff_p50_ns",
+           .json = "/handoff_ns",
+           .tile = {"Hand-off p50", "to another client"},
+           .gate = {"handoff_p50", 0.10, 5}},
+    figure{.name = "handoff_p99",
+           .words = "p99 hand-off time",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/handoff/transfer/p99_ns"},
+    figure{.name = "held",
+           .words = "share of the time that keys were held",
+           .in = unit::share,
+           .path = "/handoff/held_share"},
+    figure{.name = "owner_changes",
+           .words = "share of grants that changed the owner",
+           .in = unit::share,
+           .path = "/fairness/owner_change_share"},
+    figure{.name = "fairness",
+           .words = "Jain's fairness index over short windows",
+           .in = unit::number,
+           .is = better::more,
+           .path = "/fairness/jain_windowed",
+           .column = {"fairness", "公平性", "fair", 11},
+           .csv = "fairness",
+           .json = "/fairness",
+           .tile = {"Fairness", "Jain's index; 1 is perfectly fair"},
+           .chart = {"Fairness",
+                     "Jain's index of grants per client over short windows. It is 1 if all N "
+                     "clients get equal shares, and 1/N if one client gets every grant.",
+                     "Jain's index", 1}},
+    figure{.name = "worst_success",
+           .words = "lowest success rate of any client",
+           .in = unit::share,
+           .is = better::more,
+           .computed = worst_success,
+           .column = {"worst success", "最差客户端成功率", "worst ok", 7},
+           .csv = "worst_success",
+           .json = "/worst_client/success_rate",
+           .tile = {"Worst client", "lowest success rate of any client"}},
+    figure{.name = "worst_p99",
+           .words = "highest p99 latency of any client",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/fairness/worst_response/quantiles",
+           .q = 0.99,
+           .younger = true,
+           .csv = "worst_p99_ns",
+           .json = "/worst_client/p99_ns",
+           .tile = {"Worst client p99", "highest p99 of any client"}},
+    figure{.name = "commands",
+           .words = "commands per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = commands_path,
+           .column = {"commands", "命令数", "", 5},
+           .csv = "commands_per_acquire",
+           .json = "/commands_per_acquire",
+           .tile = {"Commands", "per grant"},
+           .chart = {"Cost per acquire", "Commands sent by the clients for each grant.",
+                     "commands per grant"},
+           .gate = {"commands_per_acquire", 0.05, 6, true}},
+    // Clients in processes of their own are counted by the server alone.
+    figure{.name = "server_commands",
+           .words = "server-side commands per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/cost_per_acquire/server_commands_per_grant",
+           .younger = true,
+           .column = {"server commands", "服务器命令数", "srv cmds", 4, true},
+           .csv = "server_commands_per_acquire",
+           .json = "/server_commands_per_acquire",
+           .gate = {"server_commands_per_acquire", 0.05, 8, true}},
+    figure{.name = "round_trips",
+           .words = "round trips per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/cost_per_acquire/round_trips_per_grant",
+           .gate = {"round_trips_per_acquire", 0.05, 7, true}},
+    figure{.name = "wakeups",
+           .words = "clients woken per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/cost_per_acquire/wakeups_per_grant"},
+    figure{.name = "commands_per_second",
+           .words = "commands per second",
+           .in = unit::rate,
+           .is = better::less,
+           .computed = commands_per_second},
+    figure{.name = "violations",
+           .words = "violations",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/verdict/violations",
+           .column = {"violations", "违例", "viol.", always_shown},
+           .of_verdict = true,
+           .csv = "violations",
+           .json = "/violations"},
+    figure{.name = "errors",
+           .words = "errors",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/verdict/errors/total",
+           .younger = true},
+    figure{.name = "error_rate",
+           .words = "share of the calls that ended with an error",
+           .in = unit::share,
+           .is = better::less,
+           .younger = true,
+           .computed = error_rate},
+    figure{.name = "overlaps_among_others",
+           .words = "overlaps that did not involve the paused holder",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/faults/0/violations_among_others",
+           .younger = true},
+    figure{.name = "late_writes_refused",
+           .words = "stale writes that fencing would reject",
+           .in = unit::count,
+           .path = "/safety/guard/stale_accesses",
+           .younger = true},
+    figure{.name = "misjudged_without_order",
+           .words = "writes that an unordered token would wrongly accept or reject",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/safety/guard/misjudged_without_order",
+           .younger = true},
+    figure{.name = "recovery",
+           .words = "time until the blocked keys are granted again",
+           .in = unit::time,
+           .is = better::less,
+           .younger = true,
+           .computed = recovery,
+           .column = {"recovery", "恢复时间", "next grant", 8, true},
+           .csv = "recovery_ns",
+           .json = "/recovery_ns"},
+    figure{.name = "longest_gap",
+           .words = "longest time without a grant",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/longest_gap/length_ns",
+           .younger = true},
+    figure{.name = "granted_p50",
+           .words = "p50 latency of the granted attempts",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/of_grants/p50_ns",
+           .younger = true,
+           .csv = "granted_p50_ns",
+           .json = "/granted_ns/p50"},
+    figure{.name = "granted_p99",
+           .words = "p99 latency of the granted attempts",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/quantiles/response/of_grants/p99_ns",
+           .younger = true,
+           .csv = "granted_p99_ns",
+           .json = "/granted_ns/p99"},
+    figure{.name = "late_grants",
+           .words = "grants after the wait timeout",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/late_grants/count",
+           .younger = true,
+           .csv = "late_grants",
+           .json = "/late_grants"},
+    figure{.name = "data_left",
+           .words = "items left on the server per grant",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/server/items_per_grant",
+           .younger = true,
+           .column = {"data left", "残留数据", "", 4, true}},
+    figure{.name = "operation_p50",
+           .words = "p50 latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/writes/operation/quantiles",
+           .q = 0.5,
+           .younger = true,
+           .column = {"operation p50", "整个操作 p50", "", 13, true},
+           .csv = "operation_p50_ns",
+           .json = "/operation_ns/p50"},
+    figure{.name = "operation_p99",
+           .words = "p99 latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .path = "/writes/operation/quantiles",
+           .q = 0.99,
+           .younger = true,
+           .column = {"operation p99", "整个操作 p99", "", 13, true},
+           .csv = "operation_p99_ns",
+           .json = "/operation_ns/p99"},
+    figure{.name = "retries",
+           .words = "retries per attempt",
+           .in = unit::number,
+           .is = better::less,
+           .path = "/writes/retries_per_attempt",
+           .younger = true,
+           .column = {"retries", "重试次数", "", 13, true},
+           .csv = "retries",
+           .json = "/retries"},
+    figure{.name = "lost_updates",
+           .words = "lost updates",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/lost_updates",
+           .younger = true,
+           .column = {"lost updates", "丢失更新", "", always_shown, true},
+           .csv = "lost_updates",
+           .json = "/lost_updates"},
+    figure{.name = "oversold",
+           .words = "items oversold",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/oversold",
+           .younger = true,
+           .column = {"oversold", "超卖", "", always_shown, true},
+           .csv = "oversold",
+           .json = "/oversold"},
+    figure{.name = "sold_out",
+           .words = "attempts that found their row sold out",
+           .in = unit::count,
+           .path = "/writes/counts/sold_out",
+           .younger = true,
+           .csv = "sold_out",
+           .json = "/sold_out"},
+    figure{.name = "rejected_writes",
+           .words = "writes that the row or the server rejected",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/writes/counts/rejected",
+           .younger = true,
+           .csv = "rejected_writes",
+           .json = "/rejected_writes"},
+    figure{.name = "deadlocks",
+           .words = "deadlocks",
+           .in = unit::count,
+           .is = better::less,
+           .younger = true,
+           .computed = deadlock_count,
+           .csv = "deadlocks",
+           .json = "/deadlocks"},
+
+};
+
+std::string folded_name(std::string_view name) {
+  std::string folded;
+  for (const unsigned char c : name) {
+    if (c != ' ' && c != '-' && c != '_') folded += static_cast<char>(std::tolower(c));
+  }
+  return folded;
+}
+
+bool is_also_named(const figure& f, const std::string& folded) {
+  const std::string name = folded_name(f.name);
+  if (f.path.starts_with("/quantiles/response/") &&
+      (folded == name + "latency" || folded == "latency" + name || folded == "acquire" + name)) {
+    return true;
+  }
+  return folded == name || folded == folded_name(f.gate.name) ||
+         folded == folded_name(f.column.head) || folded == folded_name(f.column.alias);
+}
+
+}  // namespace
+
+std::span<const figure> figures() {
+  return registry;
+}
+
+std::string metric_label(const figure& f) {
+  if (f.name == "tps") return "TPS";
+  std::string label(f.name);
+  std::ranges::replace(label, '_', ' ');
+  if (label.starts_with("handoff")) label.insert(std::string_view("hand").size(), "-");
+  return label;
+}
+
+const figure* find_figure(std::string_view name) {
+  const auto* at = std::ranges::find(registry, name, &figure::name);
+  if (at != registry.end()) return at;
+  const std::string folded = folded_name(name);
+  if (folded.empty()) return nullptr;
+  at = std::ranges::find_if(registry, [&](const figure& f) { return is_also_named(f, folded); });
+  return at == registry.end() ? nullptr : at;
+}
+
+const figure& known_figure(std::string_view name) {
+  const figure* const found = find_figure(name);
+  if (found == nullptr) throw std::logic_error(fmt::format("unknown metric {}", name));
+  return *found;
+}
+
+std::string figure_names() {
+  return joined(registry, &figure::name);
+}
+
+reading read_figure(const figure& f, const json& content) {
+  if (f.computed != nullptr) return f.computed(content);
+  const json& value = look_up(content, f.path, f.younger);
+  if (f.q > 0) return read_quantile(f, value);
+  if (value.is_null()) return {};
+  if (f.in == unit::count) return {static_cast<double>(whole_count(value))};
+  if (f.in != unit::time) return {value.get<double>()};
+  const auto time = time_of(value);
+  return {static_cast<double>(time->ns), time->censored};
+}
+
+call_counts calls_of(const json& content) {
+  const json& errors = look_up(content, "/verdict/errors", true);
+  if (errors.is_null()) return {};
+  const std::uint64_t not_retried = whole_count(errors.at("failed_operations"));
+  const std::uint64_t failed = std::max(not_retried, whole_count(errors.at("total")));
+  return {failed, whole_count(errors.at("operations")) + failed - not_retried};
+}
+
+reading recovery_of(const json& fault) {
+  const json& took = fault.at("recovery_ns");
+  if (took.is_null()) return {fault.value("blocked_ns", 0.0), true};
+  const auto ns = static_cast<double>(whole_number(took));
+  return {.value = ns, .is_upper_bound = ns - fault.value("blocked_ns", ns) > check::prompt_ns};
+}
+
+std::string cell_text(const figure& f, const reading& r, bool bound) {
+  if (!r.value) return "-";
+  switch (f.in) {
+    case unit::time:
+      return time_text(time_value{std::llround(*r.value), r.censored, r.refused},
+                       bound || r.is_upper_bound);
+    case unit::rate: return fmt::format("{}{}", bound ? ">= " : "", rate_text(*r.value));
+    case unit::share:
+    case unit::number:
+    case unit::count: return value_text(f, *r.value);
+  }
+  return "?";
+}
+
+std::string value_text(const figure& f, double value, int decimals) {
+  switch (f.in) {
+    case unit::time: return duration_text(std::llround(value));
+    case unit::rate: return fmt::format("{}/s", rate_text(value));
+    case unit::share: return share_text(value);
+    case unit::number: return fmt::format("{:.{}f}", value, decimals);
+    case unit::count: return with_separators(fmt::format("{:.0f}", value));
+  }
+  return "?";
+}
+
+json value_json(const figure& f, const reading& r) {
+  if (!r.value) return {};
+  if (r.censored) return fmt::format("> {:.0f}", *r.value);
+  if (f.in == unit::time || f.in == unit::count) return std::llround(*r.value);
+  return *r.value;
+}
+
+}  // namespace lockmark::report

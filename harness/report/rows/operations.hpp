@@ -1,0 +1,24 @@
+// The results of the operations of a mixed job, and the names of their metrics: "checkout.p99".
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/read.hpp"
+#include "harness/report/rows/row.hpp"
+
+namespace lockmark::report {
+
+// Whether a run has this figure for each operation too.
+bool is_kept_by_operation(const figure& f);
+
+// Empty for a job without operations, and for older runs. Throws json's exception.
+std::vector<operation_row> operation_rows(const nlohmann::ordered_json& content);
+
+// The run with the figures of one operation in place of its totals. Throws usage_error if it has no
+// such operation.
+recorded_run operation_of(const recorded_run& run, std::string_view name);
+
+}  // namespace lockmark::report
