@@ -85,7 +85,7 @@ foreach(folder IN ITEMS
     harness/base harness/templates
     harness/time harness/stats harness/check harness/waits
     harness/config harness/trace harness/pace
-    harness/async harness/verdict
+    harness/async harness/stored harness/verdict
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants
     harness/agents harness/report harness/limits harness/metrics

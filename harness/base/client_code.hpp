@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/fields.hpp"
+
 namespace lockmark {
 
 struct code_part {
@@ -12,6 +14,7 @@ struct code_part {
   std::string name;     // a path relative to the adapter's folder, or a library
   std::string version;  // of a dependency; may be empty
   std::string digest;   // 16 hexadecimal digits
+  LOCKMARK_FIELDS(kind, name, version, digest)
 
   bool operator==(const code_part&) const = default;
 };
@@ -22,6 +25,7 @@ struct client_code {
   std::vector<code_part> parts;
   // Why the parts may not cover all code. With any entry, the fingerprint is partial.
   std::vector<std::string> gaps;
+  LOCKMARK_FIELDS(name, fingerprint, parts, gaps)
 };
 
 }  // namespace lockmark

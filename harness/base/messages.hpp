@@ -12,6 +12,7 @@ namespace lockmark {
 enum class language : std::uint8_t { english, chinese };
 
 struct message {
+  message() : message("") {}
   // A sentence that exists in one language only, such as an error's.
   message(std::string sentence) : values{std::move(sentence)} {}
   message(const char* sentence) : values{sentence} {}
