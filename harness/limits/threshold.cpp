@@ -9,7 +9,6 @@
 #include "harness/config/quantity.hpp"
 #include "harness/report/rows/figures.hpp"
 #include "harness/report/rows/operations.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/stats/confidence.hpp"
 
@@ -46,7 +45,7 @@ comparison opposite(comparison how) {
 
 // A quantile of the attempts of all clients together.
 bool is_of_all(const report::figure& f) {
-  return f.path == report::known_figure("p50").path;
+  return f.from == report::source::response && f.q > 0;
 }
 
 // An attempt without a grant breaks every upper limit, however soon it ended.
@@ -76,8 +75,8 @@ std::optional<std::string> broken_by_lower_percentile(const threshold& t, const 
                                                       const report::recorded_run& run) {
   if (!t.is_upper()) return std::nullopt;
   for (const report::figure& lower : report::figures()) {
-    if (lower.path != f.path || lower.q <= 0 || lower.q >= f.q) continue;
-    const report::reading r = report::read_figure(lower, run.content);
+    if (lower.series != f.series || lower.q <= 0 || lower.q >= f.q) continue;
+    const report::reading r = report::read_figure(lower, run);
     if (!breaks(t, r)) continue;
     if (r.refused) return refusal_text(t, run);
     return fmt::format("{} was at least its {} of {}{}, {}", t.metric(), lower.name,
@@ -148,7 +147,7 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required) 
 
 std::optional<std::string> broken_by(const threshold& t, const report::recorded_run& run) {
   const report::figure& f = report::known_figure(t.figure);
-  const report::reading r = report::read_figure(f, run.content);
+  const report::reading r = report::read_figure(f, run);
   if (r.too_few) {
     if (auto failure = broken_by_lower_percentile(t, f, run)) return failure;
     throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.metric(),
@@ -166,18 +165,16 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   }
   if (!breaks(t, r)) return std::nullopt;
   if (r.refused) return refusal_text(t, run);
-  const auto& error = report::look(run.content, {"verdict", "errors", "texts"});
+  const auto& error = run.verdict.errors.texts;
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
-  return fmt::format(
-      "{} was {}{}{}, {}{}", t.metric(),
-      r.censored         ? "> "
-      : r.is_upper_bound ? "<= "
-                         : "",
-      report::with_plain_numbers(report::value_text(f, *r.value)), censoring_note(t, r),
-      failure_clause(t),
-      quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
-                   : "");
+  return fmt::format("{} was {}{}{}, {}{}", t.metric(),
+                     r.censored         ? "> "
+                     : r.is_upper_bound ? "<= "
+                                        : "",
+                     report::with_plain_numbers(report::value_text(f, *r.value)),
+                     censoring_note(t, r), failure_clause(t),
+                     quotes_error ? "; most common error: " + error.front().text : "");
 }
 
 bool is_lost(const threshold& t, const run::live_view& so_far) {

@@ -3,43 +3,35 @@
 #include "harness/config/job.hpp"
 #include "harness/report/rows/operations.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/run_numbers.hpp"
 
 namespace lockmark::gate {
 namespace {
 
-double number_in_run(const report::json& content, std::initializer_list<const char*> path) {
-  return report::real_of(report::look(content, path));
-}
-
 // The share of the attempts that got an error or a refusal before their deadline. If clients
 // compete, a stall can cause refusals too.
-double share_lost_without_noise(const report::json& content) {
-  const auto count = [&content](const char* name) {
-    return number_in_run(content, {"counts", name});
-  };
-  const double due = std::max(1.0, count("attempts") + count("dropped"));
-  double refused = count("refused_busy") / due;
-  if (number_in_run(content, {"verdict", "exposure", "chances"}) > 0) {
-    refused = std::max(0.0, refused - number_in_run(content, {"verdict", "noise", "failed_share"}));
-  }
-  return refused + ((count("unavailable") + count("doubt_lost")) / due);
+double share_lost_without_noise(const stored::run_record& run) {
+  const stored::counts_section& n = run.counts;
+  const double due = std::max(1.0, static_cast<double>(n.attempts + n.dropped));
+  double refused = static_cast<double>(n.refused_busy) / due;
+  if (run.verdict.exposure.chances > 0 && run.verdict.noise)
+    refused = std::max(0.0, refused - run.verdict.noise->failed_share);
+  return refused + (static_cast<double>(n.unavailable + n.doubt_lost) / due);
 }
 
 // The best value that the counts allow, however wrong the timings are.
 std::optional<double> best_by_counts(const report::figure& f, double value,
-                                     const report::json& content) {
-  const double lost = share_lost_without_noise(content);
+                                     const stored::run_record& run) {
+  const double lost = share_lost_without_noise(run);
   // A stall can make a reply miss its deadline.
-  const double late_replies = number_in_run(content, {"counts", "doubt_deadline"});
-  const double errors = std::max(1.0, number_in_run(content, {"verdict", "errors", "total"}));
+  const auto late_replies = static_cast<double>(run.counts.doubt_deadline);
+  const double errors = std::max(1.0, static_cast<double>(run.verdict.errors.total.value_or(0)));
   if (f.name == "errors" || f.name == "error_rate") {
     return value * std::max(0.0, 1 - late_replies / errors);
   }
   if (f.name == "success_rate" || f.name == "worst_success") return 1 - lost;
-  if (f.name == "tps" && lost > 0 && report::look(content, {"run", "loop"}) != "closed") {
-    return number_in_run(content, {"harness", "offered_per_s"}) * (1 - lost);
+  if (f.name == "tps" && lost > 0 && !run.run.is_closed_loop()) {
+    return run.harness.offered_per_s.value_or(0) * (1 - lost);
   }
   if (f.in == report::unit::count && f.is == report::better::less) return value;
   if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) return HUGE_VAL;
@@ -53,7 +45,7 @@ bool limits_the_bad_side(const threshold& limit, const report::figure& f) {
 
 // Whether a limit that the run has broken would be broken on a quiet host too.
 bool is_broken_without_noise(const threshold& limit, const report::reading& seen,
-                             const report::json& own, const report::json& whole,
+                             const stored::run_record& own, const stored::run_record& whole,
                              bool trusts_timings) {
   const report::figure& f = report::known_figure(limit.figure);
   if (!limits_the_bad_side(limit, f)) return trusts_timings;
@@ -62,7 +54,7 @@ bool is_broken_without_noise(const threshold& limit, const report::reading& seen
   // A percentile without enough attempts is broken by a lower one.
   if (!seen.value) {
     return std::ranges::any_of(report::figures(), [&](const report::figure& lower) {
-      return lower.path == f.path && lower.q < f.q &&
+      return lower.series == f.series && lower.q < f.q &&
              limit.is_broken_by(
                  report::best_on_quiet_host(lower, report::read_figure(lower, own), whole));
     });
@@ -76,52 +68,50 @@ bool is_broken_without_noise(const threshold& limit, const report::reading& seen
 
 // The IPC overhead that was subtracted may include queueing in an external client.
 bool is_met_despite_noise(const threshold& limit, const report::row& summary,
-                          const report::json& whole) {
+                          const stored::run_record& whole) {
   const report::figure& f = report::known_figure(limit.figure);
   const report::reading& seen = summary[f.name];
   if (!limits_the_bad_side(limit, f)) {
     return summary.valid && !limit.is_broken_by(report::best_on_quiet_host(f, seen, whole));
   }
   const bool is_time = f.in == report::unit::time;
-  const double ipc_ns = is_time ? number_in_run(whole, {"durations", "pipe", "max_ns"}) : 0;
+  const double ipc_ns = is_time ? whole.durations.pipe.max_ns.value_or(0) : 0;
   return summary.valid || !limit.is_broken_by(seen.value.value_or(0) + ipc_ns);
 }
 
 // The longest pause between two tries of a waiting client; 0 if none had to try again.
-double longest_retry_pause_ns(const report::json& content) {
-  const double tries = number_in_run(content, {"counts", "tries"});
-  if (tries <= number_in_run(content, {"counts", "attempts"})) return 0;
-  const std::string job = report::shown(report::look(content, {"provenance", "job"}));
-  const config::retry_policy retry = config::parse_job(job, "the run's job").retry;
+double longest_retry_pause_ns(const stored::run_record& run) {
+  if (run.counts.tries <= run.counts.attempts) return 0;
+  const config::retry_policy retry = config::parse_job(run.provenance.job, "the run's job").retry;
   return static_cast<double>(std::max(retry.least, retry.greatest).count());
 }
 
 // A takeover is fastest if the fault comes just before a renewal, and the lock expires just before
 // a retry. Returns why another time for the fault could break a limit that the run met.
 std::optional<std::string> why_takeover_may_be_slower(const threshold& limit,
-                                                      const report::json& content) {
-  const double pause_ns = longest_retry_pause_ns(content);
-  for (const report::json& fault : report::look(content, {"faults"})) {
-    const report::json& most_ns = report::look(fault, {"predicted", "most_ns"});
-    if (fault.at("recovery_ns").is_null() || most_ns.is_null()) continue;
-    const bool beat_theory = fault.at("agrees") == false && fault.at("recovery_ns") < most_ns;
-    const double slowest_ns = most_ns.get<double>() + pause_ns;
+                                                      const stored::run_record& run) {
+  const double pause_ns = longest_retry_pause_ns(run);
+  for (const stored::fault& fault : run.faults) {
+    if (!fault.recovery_ns || !fault.predicted.most_ns) continue;
+    const auto most_ns = static_cast<double>(*fault.predicted.most_ns);
+    const bool beat_theory = fault.agrees == false && *fault.recovery_ns < most_ns;
+    const double slowest_ns = most_ns + pause_ns;
     if (beat_theory || slowest_ns <= limit.limit) continue;
     return fmt::format(
         "{} was met, but with a fault at another moment, a takeover can take {}: {}{}",
         limit.name(), report::value_text(report::known_figure(limit.figure), slowest_ns),
-        report::shown(fault.at("predicted").at("why")), pause_ns > 0 ? ", plus a retry pause" : "");
+        fault.predicted.why, pause_ns > 0 ? ", plus a retry pause" : "");
   }
   return std::nullopt;
 }
 
 // A key may have been free long before a client asked for it again.
 std::optional<std::string> why_recovery_may_be_faster(const threshold& limit,
-                                                      const report::json& content) {
+                                                      const stored::run_record& run) {
   double blocked_ns = 0;
-  for (const report::json& fault : content.at("faults")) {
-    if (!fault.contains("blocked_ns")) return std::nullopt;
-    blocked_ns = std::max(blocked_ns, fault.at("blocked_ns").get<double>());
+  for (const stored::fault& fault : run.faults) {
+    if (!fault.blocked_ns) return std::nullopt;
+    blocked_ns = std::max(blocked_ns, *fault.blocked_ns);
   }
   if (limit.is_broken_by(blocked_ns)) return std::nullopt;
   return fmt::format(
@@ -132,19 +122,18 @@ std::optional<std::string> why_recovery_may_be_faster(const threshold& limit,
 
 // The run may have ended before the lock recovered, or there may have been nothing to take over.
 std::optional<std::string> why_recovery_is_open(const threshold& limit, const report::row& summary,
-                                                const report::json& content) {
+                                                const stored::run_record& run) {
   if (limit.figure != "recovery") return std::nullopt;
   const report::reading& seen = summary["recovery"];
   const bool is_met = seen.value && limit.is_upper() && !limit.is_broken_by(*seen.value);
   const bool is_cut_short =
       is_met && seen.censored && !summary.stuck() && summary.progress != "expected";
-  if (const auto& standby = report::look(content, {"standby", "text"}); standby.is_string()) {
-    if (is_met && !seen.censored) return why_takeover_may_be_slower(limit, content);
+  if (run.standby) {
+    if (is_met && !seen.censored) return why_takeover_may_be_slower(limit, run);
     if (seen.value && !is_cut_short) return std::nullopt;
-    return fmt::format("{} cannot be judged (takeover: {})", limit.name(),
-                       standby.get<std::string>());
+    return fmt::format("{} cannot be judged (takeover: {})", limit.name(), run.standby->text);
   }
-  if (seen.value && limit.is_upper() && !is_met) return why_recovery_may_be_faster(limit, content);
+  if (seen.value && limit.is_upper() && !is_met) return why_recovery_may_be_faster(limit, run);
   if (!is_cut_short) return std::nullopt;
   return fmt::format(
       "{} cannot be judged, because recovery was {} when the run ended; run for longer",
@@ -179,21 +168,20 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   // Whatever made the run INVALID may also have kept it from measuring the metric.
   if (!value && !(trusts_timings && summary.valid)) return result(state::unknown, invalid);
 
-  if (const auto why = why_recovery_is_open(limit, summary, run.content))
+  if (const auto why = why_recovery_is_open(limit, summary, run))
     return result(state::unknown, *why);
 
   const std::optional<std::string> broken = broken_by(limit, run);
-  if (broken &&
-      is_broken_without_noise(limit, summary[f.name], run.content, whole.content, trusts_timings)) {
+  if (broken && is_broken_without_noise(limit, summary[f.name], run, whole, trusts_timings)) {
     return result(state::refuted, *broken);
   }
   if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
   const std::string was =
       fmt::format("{} was {}", limit.metric(),
                   report::with_plain_numbers(report::cell_text(f, summary[f.name])));
-  if (broken || !is_met_despite_noise(limit, summary, whole.content)) {
+  if (broken || !is_met_despite_noise(limit, summary, whole)) {
     const char* const why =
-        report::look(whole.content, {"verdict", "noise", "source"}) == "load_generator"
+        whole.verdict.noise && whole.verdict.noise->source == "load_generator"
             ? "because lockmark was the limit; give it more cores, or use --agents"
             : "and host noise may be the cause; measure again on a quieter machine";
     return result(state::unknown,
@@ -203,14 +191,13 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
     return result(state::unknown,
                   "the limit on violations cannot pass: " + text_of(*summary.untested));
   }
-  if (const std::uint64_t calls = report::calls_of(run.content).all;
+  if (const std::uint64_t calls = report::calls_of(run).all;
       f.name == "error_rate" && !has_enough_calls(limit, calls)) {
     return result(state::unknown, fmt::format("{} needs {:.0f} calls, but the run had {}",
                                               limit.name(), std::ceil(1 / limit.limit), calls));
   }
   // A burst is no sample: the limit is about its own attempts.
-  const bool is_burst = report::look(run.content, {"burst"}).is_object();
-  if (const auto needed = attempts_to_meet(limit); !is_burst && summary.samples() < needed) {
+  if (const auto needed = attempts_to_meet(limit); !run.burst && summary.samples() < needed) {
     return result(
         state::unknown,
         fmt::format("{} needs {} attempts, but {} had {}", limit.name(), needed,

@@ -21,10 +21,10 @@ threshold of(std::string_view text) {
 
 report::recorded_run with_p99(const nlohmann::ordered_json& value, bool supported = true) {
   report::recorded_run run{"first", run::to_json(run::sample_run{}.r)};
-  for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
-    if (entry["q"] != 0.99) continue;
-    entry["supported"] = supported;
-    entry["value_ns"] = value;
+  for (auto& entry : run.quantiles.response.quantiles) {
+    if (entry.q != 0.99) continue;
+    entry.supported = supported;
+    entry.value_ns = stored::decode<stored::time>(value);
   }
   return run;
 }
@@ -90,8 +90,8 @@ TEST(threshold, needs_enough_attempts) {
 
 TEST(threshold, needs_no_more_attempts_if_a_lower_percentile_breaks_it) {
   report::recorded_run run = with_p99(nullptr, false);
-  for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
-    if (entry["q"] < 0.99) entry["value_ns"] = entry["q"] == 0.5 ? 10'000'000 : 30'000'000;
+  for (auto& entry : run.quantiles.response.quantiles) {
+    if (entry.q < 0.99) entry.value_ns = {entry.q == 0.5 ? 10'000'000 : 30'000'000};
   }
   EXPECT_EQ(broken_by(of("p99>20ms"), run),
             "p99 was at least its p90 of 30.0 ms, which meets the failure condition p99>20ms");
@@ -110,12 +110,12 @@ TEST(threshold, may_be_of_the_worst_client) {
             "condition worst_p99>5s");
   EXPECT_EQ(broken_by(of("worst_success<95%"), run),
             "worst_success was 90.0 %, which meets the failure condition worst_success<95%");
-  run.content["success_rate"] = 0.5;  // the rest never reached a client
+  run.success_rate = 0.5;  // the rest never reached a client
   EXPECT_EQ(broken_by(of("worst_success<80%"), run),
             "worst_success was 50.0 %, which meets the failure condition worst_success<80%");
-  auto& p99 = run.content["fairness"]["worst_response"]["quantiles"][0];
-  p99["supported"] = false;
-  p99["value_ns"] = nullptr;
+  auto& p99 = run.fairness.worst_response.quantiles.at(0);
+  p99.supported = false;
+  p99.value_ns.reset();
   try {
     broken_by(of("worst_p99>20ms"), run);
     FAIL();

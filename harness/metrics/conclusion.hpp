@@ -8,19 +8,11 @@
 #include <string_view>
 
 #include "harness/metrics/family_builder.hpp"
-#include "harness/report/text/formats.hpp"
+#include "harness/stored/decode.hpp"
 
 namespace lockmark::metrics {
 
 inline constexpr double infinity = std::numeric_limits<double>::infinity();
-
-inline std::string text_in(const report::json& object, const char* field) {
-  return report::shown(report::look(object, {field}), "");
-}
-
-inline double number_or(const report::json& value, double if_null) {
-  return value.is_number() ? value.get<double>() : if_null;
-}
 
 // The position of `word` in `words`.
 inline std::ptrdiff_t code_of(const std::string& word,

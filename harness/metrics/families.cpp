@@ -36,9 +36,9 @@ struct moment {
   std::int64_t in_flight = 0;
   std::int64_t holding = 0;
   double server_silent_s = 0;
-  double elapsed_s = 0;                             // of the window
-  const nlohmann::ordered_json* written = nullptr;  // run.json, once the run is over
-  std::optional<double> offered_per_s{};            // now, while the load runs
+  double elapsed_s = 0;                         // of the window
+  const stored::run_record* written = nullptr;  // run.json, once the run is over
+  std::optional<double> offered_per_s{};        // now, while the load runs
 };
 
 // All attempts: one that was not granted is later than every grant, and has no finite bucket. So
@@ -364,7 +364,7 @@ families of_result(const run::result& r) {
   m.sent = r.sent;
   m.now = stage::ended;
   m.elapsed_s = r.window_s();
-  const nlohmann::ordered_json written = run::to_json(r);
+  const stored::run_record written = stored::load_run(run::to_json(r));
   m.written = &written;
   return of_moment(m);
 }

@@ -3,71 +3,58 @@
 #include <fmt/core.h>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/text/formats.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::report {
 namespace {
 
-std::string known_text(const json& value) {
-  return value.is_string() && value != "unknown" ? value.get<std::string>() : "";
+std::string known_text(const std::string& text) {
+  return text == "unknown" ? "" : text;
 }
 
-std::string cpu_of(const json& host) {
-  std::string model = known_text(look(host, {"cpu_model"}));
-  const std::uint64_t cores = count_of(look(host, {"cores"}));
-  if (cores == 0) return model;
-  const std::string count = fmt::format("{} core{}", cores, cores == 1 ? "" : "s");
+std::string cpu_of(const stored::provenance_section::host_section& host) {
+  std::string model = known_text(host.cpu_model);
+  if (host.cores == 0) return model;
+  const std::string count = counted(host.cores, "core");
   return model.empty() ? count : fmt::format("{} ({})", model, count);
 }
 
-// Independent servers are numbered, as in "server.2.version". Old runs do not name the product.
-std::string server_versions(const json& facts, const std::string& default_product) {
+// Independent servers are numbered, as in "server.2.version".
+std::string server_versions(const stored::named<std::string>& facts,
+                            const std::string& default_product) {
   constexpr std::string_view suffix = ".version";
-  if (!facts.is_object()) return "";
   std::vector<std::string> all;
-  for (const auto& [key, value] : facts.items()) {
+  for (const auto& [key, value] : facts) {
     if (!key.starts_with("server.") || !key.ends_with(suffix)) continue;
     std::string version = known_text(value);
     if (version.empty()) continue;
     version.erase(std::min({version.find("-MariaDB"), version.find(" ("), version.size()}));
     const std::string server = key.substr(0, key.size() - suffix.size());
-    std::string product = known_text(look(facts, {(server + ".name").c_str()}));
-    if (product.empty()) product = known_text(look(facts, {(server + ".flavour").c_str()}));
+    std::string product = known_text(stored::value_named(facts, server + ".name"));
+    if (product.empty()) product = known_text(stored::value_named(facts, server + ".flavour"));
     if (product.empty()) product = default_product;
     all.push_back(product.empty() ? version : product + " " + version);
   }
   return joined(distinct(all));
 }
 
-provenance read_section(const json& section, const std::string& default_product) {
-  return {.cpu = cpu_of(look(section, {"host"})),
-          .server_version = server_versions(look(section, {"server"}), default_product),
-          .client_version = known_text(look(section, {"server", "client.version"})),
-          .lockmark_version = known_text(look(section, {"lockmark_version"}))};
-}
-
 }  // namespace
 
-provenance provenance_of_run(const json& content) {
-  const std::string topology = known_text(look(content, {"run", "topology"}));
+provenance provenance_of_section(const stored::provenance_section& section,
+                                 const std::string& default_product) {
+  return {.cpu = cpu_of(section.host),
+          .server_version = server_versions(section.server, default_product),
+          .client_version = known_text(stored::value_named(section.server, "client.version")),
+          .lockmark_version = known_text(section.lockmark_version)};
+}
+
+provenance provenance_of_run(const stored::run_record& run) {
+  const std::string topology = known_text(run.run.topology);
   provenance p =
-      read_section(look(content, {"provenance"}), topology.substr(0, topology.find_first_of("-?")));
-  p.started_utc = known_text(look(content, {"run", "started_utc"}));
-  const json hosts = look(content, {"hosts"});
-  p.relayed = hosts.is_array() && std::ranges::any_of(hosts, [](const json& host) {
-                return look(host, {"relayed"}) == true;
-              });
+      provenance_of_section(run.provenance, topology.substr(0, topology.find_first_of("-?")));
+  p.started_utc = run.run.started_utc;
+  p.relayed = std::ranges::any_of(run.hosts, &stored::run_record::load_host::relayed);
   return p;
-}
-
-provenance provenance_of_section(const json& section) {
-  return read_section(section, "");
-}
-
-provenance provenance_of_fields(const json& object) {
-  const auto text = [&object](const char* name) { return known_text(look(object, {name})); };
-  return {text("started_utc"), text("cpu"), text("server_version"), text("client_version"),
-          text("lockmark_version")};
 }
 
 provenance combined(const std::vector<provenance>& all) {

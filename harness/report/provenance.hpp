@@ -1,13 +1,13 @@
 // When, on what and with which versions a result was measured. Every format states this.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
 #include "harness/base/messages.hpp"
 #include "harness/report/data/record.hpp"
 #include "harness/report/test_case.hpp"
+#include "harness/stored/run_record.hpp"
 
 namespace lockmark::report {
 
@@ -19,16 +19,16 @@ struct provenance {
   std::string client_version{};  // of an external client
   std::string lockmark_version{};
   bool relayed = false;  // agents reached the servers through the coordinator
+  // These have the names of provenance_fields().
+  LOCKMARK_FIELDS(started_utc, cpu, server_version, client_version, lockmark_version)
 
   bool operator==(const provenance&) const = default;
 };
 
-// From the content of a run.json. Missing or malformed fields are unknown.
-provenance provenance_of_run(const nlohmann::ordered_json& content);
-// From a copy of the `provenance` section of a run.json, which has no date.
-provenance provenance_of_section(const nlohmann::ordered_json& section);
-// From an object with the fields of provenance_fields().
-provenance provenance_of_fields(const nlohmann::ordered_json& object);
+provenance provenance_of_run(const stored::run_record& run);
+// The section has no date. Old runs do not name the product, so it is `default_product`.
+provenance provenance_of_section(const stored::provenance_section& section,
+                                 const std::string& default_product = "");
 
 // The earliest date, and lists of the different CPUs and versions.
 provenance combined(const std::vector<provenance>& all);

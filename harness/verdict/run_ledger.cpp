@@ -6,7 +6,6 @@
 #include <cmath>
 #include <optional>
 
-#include "harness/verdict/earlier_formats.hpp"
 #include "harness/verdict/saved.hpp"
 
 namespace lockmark::verdicts {
@@ -28,15 +27,16 @@ std::string success_percent(double share) {
   return fmt::format("{:.2g}", percent < 10 ? percent : std::floor(percent));
 }
 
-// Reads the evidence in a run.json. A field that an older format lacks is null, and the checks that
-// did not exist then are no obligations of such a run.
+// Reads the evidence of a run. The checks that did not exist in an older format are no obligations
+// of such a run.
 class run_evidence {
  public:
-  run_evidence(const nlohmann::ordered_json& content, ledger limits)
-      : content_(content),
+  run_evidence(const stored::run_record& run, ledger limits)
+      : r_(run),
+        verdict_(run.verdict),
         found_(std::move(limits)),
         has_limits_(std::ranges::count(found_.all(), kind::limit, &obligation::of) > 0),
-        attempts_(std::max<std::uint64_t>(1, count("/samples"))) {}
+        attempts_(std::max<std::uint64_t>(1, run.samples)) {}
 
   ledger read() && {
     read_ending();
@@ -55,32 +55,15 @@ class run_evidence {
   }
 
  private:
-  const nlohmann::ordered_json& at(const char* path) const {
-    static const nlohmann::ordered_json none;
-    const nlohmann::ordered_json::json_pointer place(path);
-    return content_.contains(place) ? content_.at(place) : none;
-  }
-
-  std::uint64_t count(const char* path) const {
-    return at(path).is_number() && at(path) > 0 && at(path) < 1e19 ? at(path).get<std::uint64_t>()
-                                                                   : 0;
-  }
-
-  bool is_complete() const { return at("/run/complete") == true; }
+  bool is_complete() const { return r_.run.complete; }
 
   std::optional<message> reason(finding_type type) const {
-    for (const auto& saved : at("/verdict/messages")) {
-      if (message found = saved_message(saved); found.is(type)) return found;
-    }
-    return std::nullopt;
+    const auto found = std::ranges::find(verdict_.messages, type, &message::type);
+    return found == verdict_.messages.end() ? std::nullopt : std::optional(*found);
   }
 
-  // Older runs have only the sentences.
   message first_reason() const {
-    if (const auto& saved = at("/verdict/messages/0"); !saved.is_null())
-      return saved_message(saved);
-    const auto& sentence = at("/verdict/reasons/0");
-    return sentence.is_string() ? sentence.get<std::string>() : "no reason was recorded";
+    return verdict_.messages.empty() ? "no reason was recorded" : verdict_.messages.front();
   }
 
   void check(kind of, const std::optional<message>& problem) {
@@ -89,10 +72,8 @@ class run_evidence {
 
   void read_ending() {
     if (is_complete()) return found_.prove(kind::completed, 1);
-    const std::string status = at("/run/status");
-    std::string why = at("/run/why").is_string() ? at("/run/why") : "the run did not finish";
-    why = at("/run/short_why").is_string() ? at("/run/short_why").get<std::string>()
-                                           : without_leftovers(why);
+    const std::string& status = r_.run.status;
+    std::string why = r_.run.short_why.empty() ? "the run did not finish" : r_.run.short_why;
     why.erase(std::min(why.find('\n'), why.size()));
     if (status == "running") return found_.leave_open(kind::completed, why);
     if (status == "interrupted") return found_.leave_open(kind::completed, why, status);
@@ -101,21 +82,20 @@ class run_evidence {
 
   void read_target() {
     const std::optional<message> split = reason(finding_type::split_results);
-    if (const auto& unproven = at("/cluster/unproven"); unproven.is_string() && !split) {
-      found_.leave_open(kind::one_target, {"verdict_unproven_target", {unproven}});
-    } else if (split || at("/cluster").is_object()) {
+    if (r_.cluster && !r_.cluster->unproven.empty() && !split) {
+      found_.leave_open(kind::one_target, {"verdict_unproven_target", {r_.cluster->unproven}});
+    } else if (split || r_.cluster) {
       check(kind::one_target, split);
     }
-    if (at("/client").is_object()) check(kind::same_code, reason(finding_type::client_changed));
+    if (r_.client) check(kind::same_code, reason(finding_type::client_changed));
   }
 
   // A probe that fails also shows as a violation or as a stuck key.
   void read_probe() {
-    if (at("/writes/has_lock") == false)
+    if (!r_.writes.has_lock)
       return found_.leave_open(kind::lock_probe, "there is no lock to probe", no_contention);
-    if (!at("/verdict/probe").is_object()) return;
-    const std::string result = at("/verdict/probe/state");
-    const std::string text = at("/verdict/probe/text");
+    const auto& [result, text] = verdict_.probe;
+    if (result.empty()) return;
     if (result == "passed") return found_.prove(kind::lock_probe, 1);
     if (result == "off" || result == "inconclusive")
       return found_.leave_open(kind::lock_probe, text);
@@ -123,30 +103,21 @@ class run_evidence {
     if (result == "granted_twice") found_.refute(kind::exclusion, text);
   }
 
-  // From format 1.21 on, a run has its unserved intervals. Earlier runs keep the rules that follow
-  // here, which infer them from the longest gap between grants.
-  bool has_intervals() const { return at("/verdict/progress/unserved").is_array(); }
-
   bool has_harmful_faults() const {
-    return std::ranges::any_of(at("/faults"),
-                               [](const auto& f) { return !f.value("harmless", false); });
+    return !std::ranges::all_of(r_.faults, &stored::fault::harmless);
   }
 
-  double window_s() const {
-    return at("/run/window_s").is_number() ? at("/run/window_s").get<double>() : 0;
-  }
-
-  double gap_s() const { return static_cast<double>(count("/longest_gap/length_ns")) / 1e9; }
-
-  bool has_failures() const { return count("/counts/attempts") > count("/counts/granted"); }
+  double window_s() const { return r_.run.window_s; }
+  double gap_s() const { return r_.longest_gap.length_ns.value_or(0) / 1e9; }
+  double longest_hold_s() const { return r_.durations.hold.max_ns.value_or(0) / 1e9; }
+  bool has_failures() const { return r_.counts.attempts > r_.counts.granted; }
 
   // It was an outage, or clients waited for a free key for at least half as long as the gap.
   bool gap_had_waiters() const {
-    if (stored_.was_outage) return true;
-    const auto& share = at("/handoff/idle_while_wanted_share");
-    if (!share.is_number()) return count("/counts/refused_deadline") > 0;
-    const auto keys = static_cast<double>(count("/run/keys"));
-    return share.get<double>() * keys * window_s() >= gap_s() / 2;
+    if (r_.earlier.was_outage) return true;
+    const stored::number& share = r_.handoff.idle_while_wanted_share;
+    if (!share) return r_.counts.refused_deadline > 0;
+    return *share * static_cast<double>(r_.run.keys) * window_s() >= gap_s() / 2;
   }
 
   // At a low rate or in a quiet stage, a gap may simply have no arrivals.
@@ -154,15 +125,15 @@ class run_evidence {
     constexpr double fewest_arrivals = 20;
     const bool has_low_rate =
         static_cast<double>(attempts_) * gap_s() < fewest_arrivals * window_s();
-    return (has_low_rate || !at("/stages").empty()) && !gap_had_waiters();
+    return (has_low_rate || !r_.stages.empty()) && !gap_had_waiters();
   }
 
-  // A long time without any grant, which the job does not explain.
+  // A long time without any grant, which the job does not explain. A run that has unserved
+  // intervals needs no such inference.
   bool has_long_gap() const {
-    const bool is_explained =
-        2 * count("/durations/hold/max_ns") > count("/longest_gap/length_ns") ||
-        gap_may_be_idle() || !at("/deadlocks").is_null() || stored_.lacked_connections;
-    return !has_intervals() && is_complete() && !is_explained && gap_s() >= 1;
+    const bool is_explained = 2 * longest_hold_s() > gap_s() || gap_may_be_idle() || r_.deadlocks ||
+                              r_.earlier.lacked_connections;
+    return r_.earlier.lacks_intervals && is_complete() && !is_explained && gap_s() >= 1;
   }
 
   message gap_message() const {
@@ -171,55 +142,54 @@ class run_evidence {
   }
 
   bool never_recovered() const {
-    if (at("/faults").empty() || !at("/standby").is_null()) return false;
-    const auto left_keys = [](const nlohmann::ordered_json& fault) {
-      return !fault.value("harmless", false) &&
-             fault.value("keys_never", nlohmann::ordered_json()) > 0;
-    };
-    return has_intervals() ? std::ranges::any_of(at("/faults"), left_keys)
-                           : left_keys(at("/faults").back());
+    if (r_.faults.empty() || r_.standby) return false;
+    const auto left_keys = [](const stored::fault& f) { return !f.harmless && f.keys_never > 0; };
+    return r_.earlier.lacks_intervals ? left_keys(r_.faults.back())
+                                      : std::ranges::any_of(r_.faults, left_keys);
   }
 
   void read_progress() {
-    if (!at("/verdict/progress").is_object()) return;
-    if (const auto& worst = at("/verdict/progress/keys/0/message"); !worst.is_null()) {
-      const bool is_stuck = at("/verdict/progress/state") == "stuck";
+    const stored::progress_section& progress = verdict_.progress;
+    if (progress.state.empty()) return;
+    if (!progress.keys.empty()) {
       found_.record({.of = kind::progress,
-                     .is = is_stuck ? state::refuted : state::unknown,
-                     .why = saved_message(worst)});
-    } else if (at("/verdict/progress/state") == "stuck") {
+                     .is = progress.state == "stuck" ? state::refuted : state::unknown,
+                     .why = progress.keys.front().message});
+    } else if (progress.state == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && never_recovered()) {
       found_.leave_open(kind::progress, {"verdict_no_recovery", {}});
-    } else if (is_complete() && count("/counts/granted") == 0) {
+    } else if (is_complete() && r_.counts.granted == 0) {
       found_.leave_open(kind::progress, {"verdict_no_grant", {}});
-    } else if (const auto& first = at("/verdict/progress/unserved/0"); !first.is_null()) {
-      found_.leave_open(kind::progress, saved_message(first.at("message")), first.at("kind"));
-    } else if (has_long_gap() && has_failures() && at("/faults").empty()) {
+    } else if (!progress.unserved.empty()) {
+      found_.leave_open(kind::progress, progress.unserved[0].message, progress.unserved[0].kind);
+    } else if (has_long_gap() && has_failures() && r_.faults.empty()) {
       found_.leave_open(kind::progress, gap_message());
-    } else if (stored_.lease_gaps != nullptr) {
-      found_.leave_open(kind::progress, saved_message(*stored_.lease_gaps));
+    } else if (r_.earlier.lease_gaps) {
+      found_.leave_open(kind::progress, *r_.earlier.lease_gaps);
     } else if (is_complete()) {
-      found_.prove(kind::progress, count("/counts/granted"));
+      found_.prove(kind::progress, r_.counts.granted);
     }
   }
 
+  std::string noise_source() const { return verdict_.noise ? verdict_.noise->source : ""; }
+
   // Each limit is judged with the range of its own metric, so the limits are a run's answer.
   bool noise_matters() const {
-    if (at("/verdict/bound").is_null()) return false;
-    if (at("/verdict/noise/source").is_null() || reason(finding_type::starved)) return true;
-    return at("/verdict/noise/changes_answer") == true && !has_limits_;
+    if (verdict_.bound.empty()) return false;
+    if (noise_source().empty() || reason(finding_type::starved)) return true;
+    return verdict_.noise && verdict_.noise->changes_answer && !has_limits_;
   }
 
   // An INVALID run refutes the first of these obligations that explains it. Noise only makes a lock
   // look slower, so a run with limits leaves the decision to them.
   void read_validity() {
-    const bool is_valid = at("/verdict/valid") == true;
-    const bool is_excused = has_limits_ && at("/verdict/only_noise") == true;
+    const bool is_valid = verdict_.valid == true;
+    const bool is_excused = has_limits_ && verdict_.only_noise;
     std::optional<kind> blamed;
-    if (at("/verdict/incomplete") == true) {
+    if (verdict_.incomplete) {
       blamed = kind::load_delivered;
-    } else if (!is_valid && at("/verdict/errors/many") == true) {
+    } else if (!is_valid && verdict_.errors.many) {
       blamed = kind::calls_answered;
     } else if (!is_valid && !is_excused) {
       blamed = kind::valid_timings;
@@ -231,7 +201,7 @@ class run_evidence {
     for (const kind of :
          {kind::load_delivered, kind::calls_answered, kind::valid_timings, kind::full_speed}) {
       if (of == blamed) {
-        const bool is_beside_faults = of == kind::calls_answered && !at("/faults").empty();
+        const bool is_beside_faults = of == kind::calls_answered && !r_.faults.empty();
         is_explained ? found_.leave_open(of)
                      : found_.refute(of, why_spoiled(of), is_beside_faults ? unexcused_errors : "");
         return;
@@ -242,120 +212,108 @@ class run_evidence {
 
   message why_spoiled(kind of) const {
     // A busy machine does not explain a run without any attempt.
-    if (of == kind::load_delivered || of == kind::calls_answered || count("/samples") == 0) {
+    if (of == kind::load_delivered || of == kind::calls_answered || r_.samples == 0) {
       return first_reason();
     }
-    const auto& source = at("/verdict/noise/source");
+    const std::string source = noise_source();
     if (const auto starved = reason(finding_type::starved)) {
-      return source.is_null() ? *starved : message{"verdict_starved", starved->values};
+      return source.empty() ? *starved : message{"verdict_starved", starved->values};
     }
     if (of == kind::valid_timings) return first_reason();
-    if (!source.is_null())
-      return {source == "host" ? "verdict_busy_host" : "verdict_own_limit", {}};
-    return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
+    if (!source.empty()) return {source == "host" ? "verdict_busy_host" : "verdict_own_limit", {}};
+    return {verdict_.valid == true ? "verdict_bound" : "verdict_noisy", {}};
   }
 
   // Whether a fault may have caused a gap that began at this time. A delay only slows grants down.
   bool fault_explains_gap(double began_s) const {
-    if (count("/counts/granted") == 0 && never_recovered()) return true;  // no hold was measured
-    const double hold_s = static_cast<double>(count("/durations/hold/max_ns")) / 1e9;
-    return std::ranges::any_of(at("/faults"), [&](const nlohmann::ordered_json& fault) {
-      const double at_s = fault.value("at_s", 0.0);
-      const auto recovery_ns = fault.value("recovery_ns", nlohmann::ordered_json());
-      if (at_s > began_s + hold_s + 1) return false;
-      if (!recovery_ns.is_number()) return true;
-      const bool is_delay = fault.value("kind", "").starts_with("delay");
-      const double blocked_s = is_delay ? 0 : fault.value("for_s", 0.0);
-      return began_s < at_s + std::max(blocked_s, recovery_ns.get<double>() / 1e9);
+    if (r_.counts.granted == 0 && never_recovered()) return true;  // no hold was measured
+    return std::ranges::any_of(r_.faults, [&](const stored::fault& fault) {
+      if (fault.at_s > began_s + longest_hold_s() + 1) return false;
+      if (!fault.recovery_ns) return true;
+      const double blocked_s = fault.kind.starts_with("delay") ? 0 : fault.for_s;
+      return began_s < fault.at_s + std::max(blocked_s, *fault.recovery_ns / 1e9);
     });
   }
 
   // The longest gap lasted until the end of the window, and clients were refused a free key. The
   // final probe may still get that key, because it is a new client.
   bool stopped_granting() const {
-    const double began_s = static_cast<double>(count("/longest_gap/began_ns")) / 1e9;
+    const double began_s = std::max(0.0, r_.longest_gap.began_ns) / 1e9;
     const bool reaches_end = window_s() < began_s + gap_s() + 0.001;
-    const bool was_refused = has_failures() && count("/verdict/progress/suspect_keys") > 0;
-    const bool is_explained =
-        fault_explains_gap(began_s) || at("/verdict/progress/state") == "expected";
+    const bool was_refused = has_failures() && verdict_.progress.suspect_keys > 0;
+    const bool is_explained = fault_explains_gap(began_s) || verdict_.progress.state == "expected";
     return has_long_gap() && reaches_end && was_refused && gap_had_waiters() && !is_explained;
   }
 
   // A lock that grants nothing, or stops doing so, has no throughput or latency to pass with.
   void read_grants() {
-    if (!at("/standby").is_null()) return;  // its only grant may precede the measurement
-    if (count("/counts/granted") == 0 && !has_harmful_faults()) {
+    if (r_.standby) return;  // its only grant may precede the measurement
+    if (r_.counts.granted == 0 && !has_harmful_faults()) {
       found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
     } else if (stopped_granting()) {
       found_.leave_open(kind::load_delivered, gap_message());
-    } else if (const auto ns = count("/verdict/progress/stopped_ns"); ns > 0 && has_failures()) {
+    } else if (const auto ns = verdict_.progress.stopped_ns; ns > 0 && has_failures()) {
       const std::string length = fmt::format("{:.1f}", static_cast<double>(ns) / 1e9);
       found_.leave_open(kind::load_delivered, {"verdict_stopped_granting", {length}});
     }
   }
 
   void read_errors() {
-    if (!at("/verdict/errors").is_object()) return;
-    if (at("/verdict/errors/unexpected") != true) return found_.prove(kind::no_errors, attempts_);
-    if (const auto& own = at("/verdict/unexcused"); !own.is_null()) {
+    const stored::errors_section& errors = verdict_.errors;
+    if (!errors.total) return;
+    if (!errors.unexpected) return found_.prove(kind::no_errors, attempts_);
+    if (const auto& own = verdict_.unexcused) {
       return found_.refute(kind::no_errors, {"verdict_unexcused_errors",
-                                             {own.at("errors").dump(), own.at("top_error")}});
+                                             {std::to_string(own->errors), own->top_error}});
     }
-    found_.refute(kind::no_errors,
-                  {"verdict_errors",
-                   {at("/verdict/errors/total").dump(), at("/verdict/errors/texts/0/text")}});
+    const std::string top_error = errors.texts.empty() ? "" : errors.texts.front().text;
+    found_.refute(kind::no_errors, {"verdict_errors", {std::to_string(*errors.total), top_error}});
   }
 
-  // Before format 1.22, a run did not record what had protected its rows.
+  // The run recorded causes of losses, but not yet what had protected its rows.
   bool is_unexplained_early_release() const {
-    return at("/writes/mode") == "early_release" && at("/writes/lost_updates") == 0 &&
-           at("/writes/causes").is_array() && at("/writes/protection").is_null() &&
-           count("/writes/stored_updates") > 0;
+    const stored::writes_section& w = r_.writes;
+    return w.mode == "early_release" && w.lost_updates == 0 && w.causes && !w.protection &&
+           w.stored_updates > 0;
   }
 
   void read_reservations() {
-    if (at("/verdict/checked/all") == false) {
-      found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
-    }
+    if (verdict_.checked.message) found_.leave_open(kind::advisory, *verdict_.checked.message);
     // In earlier formats, any fault excuses every lost lock, except for the death of a holder.
     const bool may_lose_locks = std::ranges::any_of(
-        at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
-    const bool has_excuses = !at("/verdict/unexcused").is_null();
-    if (const auto lost = lost_locks(); lost && (has_excuses || !may_lose_locks))
+        r_.faults, [](const auto& fault) { return fault.kind != "kill_holder"; });
+    if (const auto lost = lost_locks(); lost && (verdict_.unexcused || !may_lose_locks))
       found_.refute(kind::advisory, *lost);
-    if (at("/late_grants/timeout_ignored") == true) {
-      found_.refute(kind::advisory,
-                    {"verdict_timeout_ignored", {std::to_string(count("/late_grants/count"))}});
+    if (r_.late_grants.timeout_ignored) {
+      found_.refute(kind::advisory, {"verdict_timeout_ignored",
+                                     {std::to_string(r_.late_grants.count.value_or(0))}});
     }
-    if (const std::uint64_t late = count("/writes/overwritten_in_doubt"); late > 0)
+    if (const std::uint64_t late = r_.writes.overwritten_in_doubt; late > 0)
       found_.refute(kind::advisory, {"verdict_late_commits", {std::to_string(late)}});
-    if (at("/writes/control") == true && at("/writes/lost_updates") == 0) {
-      const auto& protection = at("/writes/protection");
-      found_.refute(kind::advisory, protection.is_object() ? saved_message(protection)
-                                                           : message{"verdict_blind_control", {}});
+    if (r_.writes.control && r_.writes.lost_updates == 0) {
+      found_.refute(kind::advisory,
+                    r_.writes.protection.value_or(message{"verdict_blind_control", {}}));
     } else if (is_unexplained_early_release()) {
       found_.refute(kind::advisory, {"verdict_blind_early_release", {}});
     }
-    if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
-    if (!at("/standby").is_null()) return;
+    if (r_.deadlocks) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
+    if (r_.standby) return;
     if (has_harmful_faults()) {
-      const auto& success = at("/verdict/unexcused/success_rate");
-      if (!success.is_number() || success >= least_usual_success) return;
+      const double success = verdict_.unexcused ? verdict_.unexcused->success_rate.value_or(1) : 1;
+      if (success >= least_usual_success) return;
       return found_.refute(kind::advisory, {"verdict_few_undisturbed", {success_percent(success)}});
     }
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
-    for (const auto& operation : at("/operations")) read_operation(operation);
+    for (const auto& operation : r_.operations) read_operation(operation);
   }
 
   // A rare operation can fail every time and barely lower the total.
-  void read_operation(const nlohmann::ordered_json& operation) {
-    const std::string name = operation.at("name");
-    const auto& success = operation.at("success_rate");
-    if (success.is_null()) {
-      found_.leave_open(kind::advisory, {"verdict_absent_operation", {name}});
-    } else if (success < least_usual_success) {
+  void read_operation(const stored::operation& o) {
+    if (!o.success_rate) {
+      found_.leave_open(kind::advisory, {"verdict_absent_operation", {o.name}});
+    } else if (*o.success_rate < least_usual_success) {
       found_.refute(kind::advisory,
-                    {"verdict_few_of_operation", {name, success_percent(success.get<double>())}});
+                    {"verdict_few_of_operation", {o.name, success_percent(*o.success_rate)}});
     }
   }
 
@@ -363,99 +321,72 @@ class run_evidence {
     const auto share = [](const char* id, std::uint64_t part, std::uint64_t all) {
       return message{id, {std::to_string(part), std::to_string(all)}};
     };
-    const std::string in = at("/verdict/unexcused").is_null() ? "/counts" : "/verdict/unexcused";
-    if (const std::uint64_t lost = count((in + "/release_not_owner").c_str()); lost > 0) {
-      return share("verdict_lost_locks", lost, count("/counts/granted"));
-    }
-    if (const std::uint64_t lost = count((in + "/renewals_lost").c_str()); lost > 0) {
-      return share("verdict_lost_renewals", lost, lost + count("/counts/renewals"));
-    }
+    const auto& own = verdict_.unexcused;
+    if (const auto lost = own ? own->release_not_owner : r_.counts.release_not_owner; lost > 0)
+      return share("verdict_lost_locks", lost, r_.counts.granted);
+    if (const auto lost = own ? own->renewals_lost : r_.counts.renewals_lost; lost > 0)
+      return share("verdict_lost_renewals", lost, lost + r_.counts.renewals);
     return std::nullopt;
   }
 
   std::optional<message> unserved_clients() const {
-    if (const auto& success = at("/success_rate");
-        success.is_number() && success < least_usual_success) {
-      return message{at("/writes").is_null() ? "verdict_few_granted" : "verdict_few_committed",
-                     {success_percent(success.get<double>())}};
+    if (const double success = r_.success_rate.value_or(1); success < least_usual_success) {
+      return message{r_.has_writes() ? "verdict_few_committed" : "verdict_few_granted",
+                     {success_percent(success)}};
     }
-    if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
-    if (at("/writes/fell_behind") == true) return message{"verdict_commits_behind", {}};
+    if (verdict_.saturated) return message{"verdict_saturated", {}};
+    if (r_.writes.fell_behind) return message{"verdict_commits_behind", {}};
     if (has_shut_out_client()) return message{"verdict_shut_out", {}};
     return std::nullopt;
   }
 
   // Such a client finishes few attempts or none, so it barely lowers the success rate.
   bool has_shut_out_client() const {
+    const stored::fairness_section& f = r_.fairness;
     const bool always_failed =
-        at("/fairness/worst_success/granted") == 0 &&
-        count("/fairness/worst_success/attempts") >= attempts_of_shut_out_client;
-    const bool was_passed_over =
-        at("/run/loop") == "closed" && at("/stages").empty() &&
-        at("/fairness/grants_per_client_min") == 0 &&
-        count("/fairness/grants_per_client_max") >= grants_beside_shut_out_client;
-    const bool waited_throughout =
-        at("/fairness/grants_per_client_min") == 0 &&
-        count("/fairness/grants_per_client_max") > 1 &&
-        static_cast<double>(count("/fairness/longest_wait_ns")) / 1e9 >= window_s();
+        f.worst_success.granted == 0 && f.worst_success.attempts >= attempts_of_shut_out_client;
+    const bool was_passed_over = r_.run.is_closed_loop() && r_.stages.empty() &&
+                                 f.grants_per_client_min == 0 &&
+                                 f.grants_per_client_max >= grants_beside_shut_out_client;
+    const bool waited_throughout = f.grants_per_client_min == 0 && f.grants_per_client_max > 1 &&
+                                   f.longest_wait_ns.value_or(0) / 1e9 >= window_s();
     return always_failed || was_passed_over || waited_throughout;
   }
 
   // A job with a fault asks whether exclusion survives it. Earlier formats keep their reservation.
   bool needs_no_contention(const message& why) const {
-    if (at("/writes/control") == true) return why.is(finding_type::untested_without_contention);
-    if (at("/verdict/noise").is_null() || at("/verdict/probe/state") != "passed" ||
-        has_harmful_faults())
-      return false;
-    const std::uint64_t clients = count("/run/instances") * count("/run/clients_per_instance");
+    if (r_.writes.control) return why.is(finding_type::untested_without_contention);
+    if (!verdict_.noise || verdict_.probe.state != "passed" || has_harmful_faults()) return false;
     return why.is(finding_type::untested_without_contention) ||
-           (why.is(finding_type::untested_without_holds) && count("/run/keys") > clients);
+           (why.is(finding_type::untested_without_holds) && r_.run.keys > r_.run.clients());
   }
 
   // A violation counts in any run. Its absence counts only if the experiment took place.
   void read_exclusion() {
-    if (count("/safety/lost_updates") > 0 && at("/writes/message").is_object())
-      return found_.refute(kind::exclusion, saved_message(at("/writes/message")));
-    if (const std::uint64_t violations = count("/verdict/violations"); violations > 0) {
+    if (r_.safety.lost_updates > 0 && r_.writes.message)
+      return found_.refute(kind::exclusion, *r_.writes.message);
+    if (const std::uint64_t violations = r_.violations(); violations > 0) {
       const char* const id = violations == 1 ? "verdict_violation" : "verdict_violations";
       return found_.refute(kind::exclusion, {id, {std::to_string(violations)}});
     }
-    if (const auto& untested = at("/verdict/untested"); !untested.is_null()) {
-      const message why = saved_message(untested);
+    if (verdict_.untested) {
+      const message& why = *verdict_.untested;
       return found_.leave_open(kind::exclusion, why, needs_no_contention(why) ? no_contention : "");
     }
-    if (!is_complete() || at("/verdict/incomplete") == true || at("/verdict/held") != true) {
+    if (!is_complete() || verdict_.incomplete || verdict_.held != true) {
       return found_.leave_open(kind::exclusion);
     }
-    const std::uint64_t chances = count("/verdict/exposure/chances");
+    const std::uint64_t chances = verdict_.exposure.chances;
     chances > 0 ? found_.prove(kind::exclusion, chances)
                 : found_.leave_open(kind::exclusion, {"untested_no_meeting", {}});
   }
 
-  const nlohmann::ordered_json& content_;
-  const stored_gap_evidence stored_{content_};
+  const stored::run_record& r_;
+  const stored::verdict_section& verdict_;
   ledger found_;
   const bool has_limits_;
   const std::uint64_t attempts_;
 };
-
-// Before format 1.17, all limits shared one verdict.
-ledger saved_limits(const nlohmann::ordered_json& content) {
-  if (content.contains("conclusion")) {
-    const auto is_of_limit = [](const obligation& o) { return !o.subject.empty(); };
-    return read_obligations(content.at("conclusion")).where(is_of_limit);
-  }
-  ledger limits;
-  if (!content.contains("limits") || content.at("limits").is_null()) return limits;
-  const auto& word = content.at("limits").at("verdict");
-  limits.record({.of = kind::limit,
-                 .is = word == "FAILED"   ? state::refuted
-                       : word == "PASSED" ? state::proven
-                                          : state::unknown,
-                 .observations = 1,
-                 .why = content.at("limits").at("text").get<std::string>()});
-  return limits;
-}
 
 }  // namespace
 
@@ -470,19 +401,21 @@ ledger plan_of_run(const std::vector<std::string>& limits) {
   return plan;
 }
 
-ledger ledger_of_run(const nlohmann::ordered_json& content) {
-  return run_evidence(content, saved_limits(content)).read();
+ledger ledger_of_run(const stored::run_record& run) {
+  const auto is_of_limit = [](const obligation& o) {
+    return o.of == kind::limit || !o.subject.empty();
+  };
+  return run_evidence(run, read_obligations(run.conclusion).where(is_of_limit)).read();
 }
 
 void add_conclusion(nlohmann::ordered_json& content, const ledger& limits) {
-  const ledger found = run_evidence(content, limits).read();
-  auto& flags = content.at("verdict");
-  if (flags.at("held") == true && !found.has(kind::exclusion, state::proven)) {
-    flags["held"] = nullptr;
-  }
-  if (flags.at("valid") == true && content.at("run").at("complete") != true) {
-    flags["valid"] = false;
-    flags["bound"] = nullptr;
+  const stored::run_record run = stored::load_run(content);
+  const ledger found = run_evidence(run, limits).read();
+  if (run.verdict.held == true && !found.has(kind::exclusion, state::proven))
+    content["verdict"]["held"] = nullptr;
+  if (run.verdict.valid == true && !run.run.complete) {
+    content["verdict"]["valid"] = false;
+    content["verdict"]["bound"] = nullptr;
   }
   content["conclusion"] = conclusion_json(conclude(found));
 }
@@ -497,21 +430,6 @@ ledger under_faults(const ledger& of_run) {
     kept.record(std::move(o));
   }
   return kept;
-}
-
-std::vector<message> saved_reasons(const nlohmann::ordered_json& content) {
-  const auto& verdict = content.at("verdict");
-  std::vector<message> reasons;
-  for (const auto& saved : verdict.value(verdict.contains("messages") ? "messages" : "reasons",
-                                         nlohmann::ordered_json())) {
-    reasons.push_back(saved.is_string() ? message(saved.get<std::string>()) : saved_message(saved));
-  }
-  return reasons;
-}
-
-message saved_message(const nlohmann::ordered_json& saved) {
-  const std::string id = saved.at("id").is_null() ? "" : saved.at("id");
-  return {id, saved.at("values")};
 }
 
 }  // namespace lockmark::verdicts

@@ -7,22 +7,18 @@ nlohmann::ordered_json or_null(const std::string& text) {
   return text.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(text);
 }
 
-std::string saved_text(const nlohmann::ordered_json& entry, const char* name) {
-  return entry.at(name).is_null() ? "" : entry.at(name).get<std::string>();
-}
-
-obligation saved_obligation(const nlohmann::ordered_json& entry) {
-  obligation o{.subject = saved_text(entry, "subject"),
-               .why = saved_text(entry, "text"),
-               .cause = saved_text(entry, "cause")};
+obligation saved_obligation(const stored::obligation& entry) {
+  obligation o{.subject = entry.subject,
+               .observations = entry.observations,
+               .why = entry.text,
+               .cause = entry.cause};
   for (std::size_t number = 0; number < kind_count; ++number) {
-    if (entry.at("kind") != name_of(static_cast<kind>(number))) continue;
+    if (entry.kind != name_of(static_cast<kind>(number))) continue;
     o.of = static_cast<kind>(number);
     for (const state is : {state::proven, state::refuted}) {
-      if (entry.at("state") == name_of(is)) o.is = is;
+      if (entry.state == name_of(is)) o.is = is;
     }
   }
-  if (entry.at("observations").is_number_unsigned()) o.observations = entry.at("observations");
   return o;
 }
 
@@ -49,10 +45,9 @@ nlohmann::ordered_json conclusion_json(const verdict& v) {
           {"obligations", obligations_json(v.obligations())}};
 }
 
-ledger read_obligations(const nlohmann::ordered_json& conclusion) {
+ledger read_obligations(const stored::conclusion_section& conclusion) {
   ledger all;
-  if (conclusion.is_null()) return all;
-  for (const auto& entry : conclusion.at("obligations")) all.record(saved_obligation(entry));
+  for (const auto& entry : conclusion.obligations) all.record(saved_obligation(entry));
   return all;
 }
 

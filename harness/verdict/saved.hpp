@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "harness/stored/run_record.hpp"
 #include "harness/verdict/verdict.hpp"
 
 namespace lockmark::verdicts {
@@ -12,8 +13,8 @@ nlohmann::ordered_json conclusion_json(const verdict& v);
 // Its member `obligations`.
 nlohmann::ordered_json obligations_json(const ledger& all);
 
-// The obligations in what conclusion_json() wrote; none for null. A kind that only a later version
-// knows counts as an unknown `completed`. Throws nlohmann::json::exception.
-ledger read_obligations(const nlohmann::ordered_json& conclusion);
+// The obligations in what conclusion_json() wrote. A kind that only a later version knows counts as
+// an unknown `completed`.
+ledger read_obligations(const stored::conclusion_section& conclusion);
 
 }  // namespace lockmark::verdicts

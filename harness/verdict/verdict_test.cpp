@@ -61,7 +61,8 @@ TEST(ledger, keeps_every_refutation_and_survives_being_saved) {
       if (next.is == state::refuted) refuted.push_back(next.of);
     }
     const verdict before = conclude(found);
-    const verdict after = conclude(read_obligations(conclusion_json(before)));
+    const verdict after = conclude(
+        read_obligations(stored::decode<stored::conclusion_section>(conclusion_json(before))));
     for (const kind of : refuted) EXPECT_TRUE(after.obligations().has(of, state::refuted));
     EXPECT_EQ(after.is(), before.is());
     EXPECT_EQ(after.word(), before.word());
@@ -72,7 +73,8 @@ TEST(ledger, an_obligation_of_a_later_version_cannot_pass) {
   auto saved = conclusion_json(conclude(completed_ledger()));
   saved["obligations"].push_back(saved["obligations"][0]);
   saved["obligations"][1]["kind"] = "new_kind";
-  EXPECT_EQ(conclude(read_obligations(saved)).is(), grade::undecided);
+  EXPECT_EQ(conclude(read_obligations(stored::decode<stored::conclusion_section>(saved))).is(),
+            grade::undecided);
 }
 
 TEST(ledger, different_code_is_invalid_and_not_an_error) {

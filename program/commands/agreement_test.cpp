@@ -8,6 +8,7 @@
 #include "harness/metrics/results.hpp"
 #include "harness/report/html/page.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "harness/verdict/run_ledger.hpp"
@@ -196,9 +197,9 @@ TEST_P(agreement, of_a_run_and_its_row) {
   verdicts::ledger more;
   more.record(added_);
   report::recorded_run run = passing_run();
-  verdicts::add_conclusion(run.content, more);
-  EXPECT_EQ(run.content.at("conclusion").at("grade"), expected_.grade);
-  EXPECT_EQ(run.content.at("conclusion").at("exit_status"), expected_.exit_status);
+  verdicts::add_conclusion(report::edited(run).content, more);
+  EXPECT_EQ(run.content().at("conclusion").at("grade"), expected_.grade);
+  EXPECT_EQ(run.content().at("conclusion").at("exit_status"), expected_.exit_status);
 
   const std::string word = report::row_of(run).verdict().word();
   for (const std::string& text : {report::run_summary_terminal(run, 200, marked),
@@ -210,7 +211,7 @@ TEST_P(agreement, of_a_run_and_its_row) {
   expect_junit(report::junit_xml({report::test_case_of(run)}), expected_);
 
   const std::filesystem::path file = testing::TempDir() + fmt::format("agreement-{}", getpid());
-  std::ofstream(file) << run::dump(run.content);
+  std::ofstream(file) << run::dump(run.content());
   expect_page(report::html::page({file}), expected_);
   expect_page(report::html::page({file, file}), expected_);
   std::filesystem::remove(file);

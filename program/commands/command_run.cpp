@@ -64,18 +64,17 @@ void print_run(const context& c, const run_options& g, const executed& done) {
     fmt::print(stderr, "{}\n", line);
   };
   const report::row summary = report::row_of(done.written);
-  const auto limits = done.written.content.value("limits", nlohmann::ordered_json());
+  const auto& limits = done.written.limits;
   const bool is_complete = summary.complete && !summary.obligations.has(verdicts::kind::completed,
                                                                         verdicts::state::refuted);
   const bool ends_with_limits =
-      !limits.is_null() && is_complete && (!summary.failed() || limits.at("verdict") == "FAILED");
+      !limits.verdict.empty() && is_complete && (!summary.failed() || limits.verdict == "FAILED");
   report::recorded_run shown = done.written;
-  if (ends_with_limits && format == "text") shown.content.erase("limits");
+  if (ends_with_limits && format == "text") shown.limits.verdict.clear();
   if (format != "junit") print_result(run_report(c, shown, done.folder, format, g.output.verbose));
   print_note("run folder: " + done.folder.string());
   if (ends_with_limits) {
-    print_note(printable(limits.at("verdict").get<std::string>() + ": " +
-                         limits.at("text").get<std::string>()));
+    print_note(printable(limits.verdict + ": " + limits.text));
   }
 }
 
@@ -111,14 +110,11 @@ bool print_problem(const executed& done, const verdicts::verdict& v) {
 }
 
 // For text that follows the error itself.
-void shorten_error(nlohmann::ordered_json& content, const std::string& error) {
-  constexpr const char* shorter = "the run ended early";
-  content["run"]["why"] = content["run"]["short_why"] = shorter;
-  for (auto& reason : content.at("verdict").at("messages")) {
-    for (auto& value : reason.at("values")) {
-      if (value == error) value = shorter;
-    }
-  }
+void shorten_error(report::recorded_run& saved, const std::string& error) {
+  const std::string shorter = "the run ended early";
+  saved.run.why = saved.run.short_why = shorter;
+  for (message& reason : saved.verdict.messages)
+    std::ranges::replace(reason.values, error, shorter);
 }
 
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
@@ -144,9 +140,11 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   if (done.sent_to_gate) return 0;
   if (!gate && runs.host().starts_processes() && should_record_requests(done.result)) {
     runs.announce(plan.row, "recording the requests of one cycle and one hand-off");
-    done.written.content["waits"]["requests"] = record_requests(c.known, where, done.result);
+    nlohmann::ordered_json content = done.written.content();
+    content["waits"]["requests"] = record_requests(c.known, where, done.result);
     runs.clear_progress();
-    save(done.folder / "run.json", run::dump(done.written.content));
+    save(done.folder / "run.json", run::dump(content));
+    done.written = {done.written.name, std::move(content)};
   }
 
   const bool is_summary = g.output.format == "text" && is_brief(stdout, g.output.verbose);
@@ -155,7 +153,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   const verdicts::verdict v = verdicts::conclude(result.obligations);
   const bool is_one_text = g.output.format == "text" && share_destination(stdout, stderr);
   if (print_problem(done, v)) {
-    if (is_one_text) shorten_error(done.written.content, done.result.why);
+    if (is_one_text) shorten_error(done.written, done.result.why);
   } else if (v.is() == verdicts::grade::error && !is_one_text) {
     print_message("lockmark: " + v.reason());
   }

@@ -15,7 +15,7 @@ namespace lockmark::cli {
 std::string run_report(const context& c, const report::recorded_run& run,
                        const std::filesystem::path& path, const std::string& format, bool verbose) {
   if (format == "md") return report::run_markdown(run);
-  if (format == "json") return run.content.dump(2) + "\n";
+  if (format == "json") return run.content().dump(2) + "\n";
   if (format == "html") return report::html::page({path});
   if (format == "csv") {
     const std::vector rows{with_backend_labels(report::row_of(run))};

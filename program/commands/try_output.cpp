@@ -49,14 +49,12 @@ double start_of_paused_hold(const std::vector<report::timeline_lane>& lanes, dou
 }
 
 // All scenes show the same period around the pause, and name the clients in order of appearance.
-report::sheet_timeline holders_around_pause(const report::json& content) {
+report::sheet_timeline holders_around_pause(const report::recorded_run& run) {
   constexpr double length_ns = 3.4e9;  // the lease, and most of the next hold
   constexpr std::size_t clients = 4;
-  const report::json& faults = report::look(content, {"faults"});
-  if (faults.empty()) return {};
-  std::vector<report::timeline_lane> lanes = report::hold_timeline(content, clients).lanes;
-  const double origin_ns =
-      start_of_paused_hold(lanes, 1e9 * report::real_of(report::look(faults[0], {"at_s"})));
+  if (run.faults.empty()) return {};
+  std::vector<report::timeline_lane> lanes = report::hold_timeline(run, clients).lanes;
+  const double origin_ns = start_of_paused_hold(lanes, 1e9 * run.faults[0].at_s);
   for (report::timeline_lane& lane : lanes) {
     for (report::timeline_span& s : lane.spans) {
       s = {std::max(s.from_ns - origin_ns, 0.0), std::min(s.to_ns - origin_ns, length_ns), s.kind};
@@ -76,12 +74,11 @@ report::sheet_timeline holders_around_pause(const report::json& content) {
 }
 
 played_scene scene_of_run(const try_scene& scene, const report::recorded_run& run) {
-  const verdicts::ledger found = verdicts::under_faults(verdicts::ledger_of_run(run.content));
+  const verdicts::ledger found = verdicts::under_faults(verdicts::ledger_of_run(run));
   std::string result(name_of(lock_state_of(found)));
-  const auto lost =
-      report::count_of(report::look(run.content, {"safety", "guard", "lost_updates"}));
+  const auto lost = run.safety.guard.lost_updates;
   if (lost > 0) result += ", " + counted(lost, "lost update");
-  return {&scene, found, result, holders_around_pause(run.content)};
+  return {&scene, found, result, holders_around_pause(run)};
 }
 
 void add_try_answer(const std::vector<played_scene>& played, const std::string& next_command,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "harness/report/testing/edited.hpp"
 #include "harness/report/testing/rendered.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
@@ -49,7 +50,7 @@ TEST(try_output, explains_only_what_happened) {
   report::recorded_run run = paused_run(false);
   EXPECT_THAT(render(try_output({run}, "next"), "text"),
               AllOf(HasSubstr("not the usual result"), Not(HasSubstr("lease expired"))));
-  run.content["run"].update({{"complete", false}, {"status", "interrupted"}});
+  report::edited(run).content["run"].update({{"complete", false}, {"status", "interrupted"}});
   EXPECT_THAT(render(try_output({run}, "next"), "text", {80, {}, true}),
               AllOf(HasSubstr("UNDECIDED"), Not(HasSubstr("next"))));
 }

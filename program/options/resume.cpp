@@ -106,10 +106,7 @@ std::optional<std::vector<option_value>> parse_values(const std::string& command
 word_vector options_in_runs(const std::filesystem::path& folder, const result_index& index) {
   for (auto entry = index.runs.rbegin(); entry != index.runs.rend(); ++entry) {
     if (!std::filesystem::exists(folder / entry->run / "run.json")) continue;
-    const word_vector words =
-        report::from_content(report::read_run(folder / entry->run), [](const auto& content) {
-          return content.at("run").at("arguments").template get<word_vector>();
-        });
+    const word_vector words = report::read_run(folder / entry->run).run.arguments;
     if (words.size() >= 2) return {words.begin() + 2, words.end()};
   }
   throw usage_error("--resume: {} has no runs; start the command again with --out",

@@ -53,8 +53,10 @@ class recorded_execution {
     if (!sent_to_gate_) done.written = {done.folder.filename().string(), write(measured)};
     if (!sent_to_gate_ && !request_.limits.empty()) {
       const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
-      judge_limits(request_.limits, measured, ended_early, done.written.content);
-      save(done.folder / "run.json", run::dump(done.written.content));
+      nlohmann::ordered_json content = done.written.content();
+      judge_limits(request_.limits, measured, ended_early, content);
+      save(done.folder / "run.json", run::dump(content));
+      done.written = {done.written.name, std::move(content)};
     }
     done.result = std::move(measured);
     return done;
@@ -84,12 +86,12 @@ class recorded_execution {
     if (!begun_ || sent_to_gate_ || so_far == 0 || so_far < 10 * saved_violations_) return;
     saved_violations_ = so_far;
     try {
-      nlohmann::ordered_json content = report::read_run(folder_->path()).content;
+      nlohmann::ordered_json content = report::read_run(folder_->path()).content();
       content["verdict"]["held"] = false;
       content["verdict"]["violations"] = so_far;
       content["safety"]["certain_violations"] = so_far;
-      content["conclusion"] =
-          verdicts::conclusion_json(verdicts::conclude(verdicts::ledger_of_run(content)));
+      content["conclusion"] = verdicts::conclusion_json(
+          verdicts::conclude(verdicts::ledger_of_run(stored::load_run(content))));
       write_whole_file(folder_->path() / "run.json", run::dump(content));
     } catch (const std::runtime_error&) {
       return;  // the end of the run meets the same problem and reports it

@@ -21,8 +21,8 @@ bool is_measure(std::string_view key) {
 }  // namespace
 
 std::string other_job(const report::recorded_run& run, const config::job& job) {
-  const auto text = run.content.at("provenance").at("job").get<std::string>();
-  const config::job there = config::parse_job(text, fmt::format("job of run {}", run.name));
+  const config::job there =
+      config::parse_job(run.provenance.job, fmt::format("job of run {}", run.name));
   const auto mine = config::write_all(config::job_options(), config::redacted(job));
   const auto its = config::write_all(config::job_options(), config::redacted(there));
   for (const auto& [key, value] : its) {

@@ -9,7 +9,6 @@
 
 #include "harness/base/interrupts.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/report/text/formats.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/run_names.hpp"
 
@@ -17,11 +16,6 @@ namespace lockmark::cli {
 namespace {
 
 // The kinds of lockmark_violations_total, and their fields in run.json.
-constexpr std::array violation_fields{
-    std::pair("certain", "certain_violations"), std::pair("possible", "possible_violations"),
-    std::pair("stale_token", "stale_tokens"), std::pair("lost_update", "lost_updates"),
-    std::pair("broken_promise", "broken_promises")};
-
 // In one write: it may come from another thread, in the middle of a progress bar.
 void say(const std::string& sentence) {
   fmt::print(stderr, "{}lockmark: {}\n", screen_of(stderr).in_place ? "\r\033[K" : "", sentence);
@@ -67,7 +61,7 @@ void prometheus_export::add_run(const std::string& row, std::uint64_t repetition
     const std::string lock = values.is_own_client() && !values.client_source().empty()
                                  ? values.client_source()
                                  : name_with_options(values);
-    const std::string target = report::shown(report::look(run.content, {"run", "target"}), "");
+    const std::string target = run.run.target;
     name =
         fmt::format("{} {} on {}", lock, values.scenario, names_target_ ? target : values.topology);
   }
@@ -75,12 +69,12 @@ void prometheus_export::add_run(const std::string& row, std::uint64_t repetition
   if (measured != nullptr && values["longest_gap"].value) {
     details.outage_s = metrics::outage_s(measured->found);
   }
-  for (const auto& [kind, field] : violation_fields) {
-    details.violations_by_kind[kind] =
-        report::count_of(report::look(run.content, {"safety", field}));
-  }
-  details.violations_by_kind["lost_update"] +=
-      report::count_of(report::look(run.content, {"safety", "guard", "lost_updates"}));
+  const stored::safety_section& s = run.safety;
+  details.violations_by_kind = {{"certain", s.certain_violations},
+                                {"possible", s.possible_violations},
+                                {"stale_token", s.stale_tokens},
+                                {"lost_update", s.lost_updates + s.guard.lost_updates},
+                                {"broken_promise", s.broken_promises}};
   results_->add_run(name, repetition, values, std::move(details));
   export_results();
 }

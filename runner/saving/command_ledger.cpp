@@ -112,10 +112,11 @@ verdicts::ledger saved_findings(const std::filesystem::path& folder, std::string
                                           "schema_version", "a verdict");
   try {
     // The rows of a table decide again which of their bounds matter.
-    return verdicts::read_obligations(saved).where([command](const verdicts::obligation& o) {
-      return o.is != verdicts::state::proven &&
-             (command != "table" || o.of != verdicts::kind::full_speed);
-    });
+    return verdicts::read_obligations(stored::decode<stored::conclusion_section>(saved))
+        .where([command](const verdicts::obligation& o) {
+          return o.is != verdicts::state::proven &&
+                 (command != "table" || o.of != verdicts::kind::full_speed);
+        });
   } catch (const nlohmann::ordered_json::exception& e) {
     report::refuse_result(file.string(), e.what());
   }

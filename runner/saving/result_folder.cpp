@@ -13,9 +13,7 @@
 #include "harness/config/redaction.hpp"
 #include "harness/config/url.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/result/build_info.hpp"
-#include "harness/result/client_json.hpp"
 #include "harness/verdict/ledger.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/console/output_file.hpp"
@@ -33,22 +31,17 @@ void refuse_killed_violations(const std::filesystem::path& folder, const result_
   std::error_code unreadable;
   for (const auto& entry : std::filesystem::directory_iterator(folder, unreadable)) {
     if (!std::filesystem::exists(entry.path() / "timeline.jsonl.part", unreadable)) continue;
-    report::json content;
+    report::recorded_run saved;
     try {
-      content = report::read_run(entry.path()).content;
+      saved = report::read_run(entry.path());
     } catch (const usage_error&) {
       continue;
     }
     // Other commands may share the folder. A gate has a folder of its own.
-    const report::json& arguments = report::look(content, {"run", "arguments"});
-    const bool is_ours =
-        command == "gate" ||
-        (arguments.is_array() && arguments.size() > 1 && arguments[1] == command &&
-         report::shown(report::look(content, {"run", "started_utc"}), "") >= index.started_utc);
-    const std::uint64_t violations =
-        report::count_of(report::look(content, {"verdict", "violations"}));
-    if (!is_ours || violations == 0 || report::look(content, {"run", "status"}) != "running")
-      continue;
+    const std::vector<std::string>& words = saved.run.arguments;
+    const bool is_ours = command == "gate" || (words.size() > 1 && words[1] == command &&
+                                               saved.run.started_utc >= index.started_utc);
+    if (!is_ours || saved.violations() == 0 || saved.run.status != "running") continue;
     throw usage_error(
         "--resume: the run in {} was killed after a safety violation, which resuming would hide; "
         "start again with --out, or move that folder away to resume anyway",
@@ -71,24 +64,12 @@ std::string first_changed_line(const std::string& text, const std::string& other
 // An index without jobs leaves only the job in run.json to compare.
 void check_same_job(const report::recorded_run& run, config::job job) {
   if (!job.trace_file.empty()) return;  // the run derived its keys and rate from the trace
-  const std::string difference = report::from_content(run, [&](const auto& content) {
-    const std::string yaml = content.at("provenance").at("job");
-    job.participants = config::draft_job(yaml, run.name).participants;  // agents change it
-    return other_job(run, job);
-  });
+  job.participants =
+      config::draft_job(run.provenance.job, run.name).participants;  // agents change it
+  const std::string difference = other_job(run, job);
   if (difference.empty()) return;
   throw usage_error("--resume: the job has changed: {}; restore it, or start again with --out",
                     difference);
-}
-
-std::string server_fact(const report::recorded_run& run, const std::string& name) {
-  const nlohmann::ordered_json::json_pointer place("/provenance/server/" + name);
-  const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
-  return is_known ? run.content.at(place).get<std::string>() : "";
-}
-
-std::optional<client_code> client_of_run(const report::recorded_run& run) {
-  return run::read_client_section(run.content.value("client", nlohmann::ordered_json()));
 }
 
 // A redacted URL has *** even for a password from a file, a variable or the password command.
@@ -182,12 +163,9 @@ void result_folder::record_file(const std::string& file) {
 // A side of a gate may be another lockmark, which brings its own helper libraries and adapters.
 std::string result_folder::other_build(const report::recorded_run& run) const {
   const run::build_info& own = run::this_build();
-  const auto text = [&run](const char* field) {
-    const nlohmann::ordered_json::json_pointer place(std::string("/provenance/") + field);
-    const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
-    return is_known ? run.content.at(place).get<std::string>() : "unknown";
-  };
-  const std::string build = text("lockmark_version") + " " + text("git_revision");
+  const auto text = [](const std::string& value) { return value.empty() ? "unknown" : value; };
+  const std::string build =
+      text(run.provenance.lockmark_version) + " " + text(run.provenance.git_revision);
   const bool is_own = build == fmt::format("{} {}", own.version, own.git_revision);
   return is_own || index_.command != "gate" ? "" : build;
 }
@@ -205,7 +183,7 @@ void result_folder::record_client(const client_code& code, const std::string& bu
     for (const indexed_run& entry : std::span(index_.runs).first(earlier_runs_)) {
       if (!std::filesystem::exists(path_ / entry.run / "run.json")) continue;
       const report::recorded_run run = report::read_run(path_ / entry.run);
-      if (const auto earlier = client_of_run(run)) {
+      if (const auto earlier = run.client) {
         clients_.try_emplace({earlier->name, other_build(run)}, first_client{*earlier, true});
       }
     }
@@ -222,11 +200,11 @@ void result_folder::record_client(const client_code& code, const std::string& bu
 }
 
 void result_folder::record_client(const report::recorded_run& run) {
-  if (const auto code = client_of_run(run)) record_client(*code, other_build(run));
+  if (const auto code = run.client) record_client(*code, other_build(run));
 }
 
 void result_folder::require_same_client(const report::recorded_run& run, const config::job& job) {
-  const std::optional<client_code> earlier = client_of_run(run);
+  const std::optional<client_code> earlier = run.client;
   if (!earlier || !other_build(run).empty()) return;
   if (unchanged_clients_.contains({earlier->name, earlier->fingerprint})) return;
   const auto now = inspect_client(job, "");
@@ -278,10 +256,12 @@ std::vector<report::recorded_run> result_folder::earlier_runs(const std::string&
 void result_folder::add_run(const std::string& row, std::uint64_t repetition,
                             const report::recorded_run& run) {
   index_.runs.push_back({row, repetition, run.name});
-  if (const std::string version = server_fact(run, "server.version"); !version.empty()) {
-    index_.servers[run.content.at("run").at("topology").get<std::string>()] = version;
+  if (const std::string version = stored::value_named(run.provenance.server, "server.version");
+      !version.empty()) {
+    index_.servers[run.run.topology] = version;
   }
-  if (const std::string version = server_fact(run, "client.version"); !version.empty()) {
+  if (const std::string version = stored::value_named(run.provenance.server, "client.version");
+      !version.empty()) {
     index_.clients[report::name_of_lock(run)] = version;
   }
 }

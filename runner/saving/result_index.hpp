@@ -11,12 +11,15 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/fields.hpp"
+
 namespace lockmark::cli {
 
 struct indexed_run {
   std::string row;
   std::uint64_t repetition = 0;
   std::string run;  // the name of a folder beside the index
+  LOCKMARK_FIELDS(row, repetition, run)
 
   bool operator==(const indexed_run&) const = default;
 };
@@ -26,6 +29,7 @@ struct failed_run {
   std::string row;
   std::string scenario;
   std::string why;
+  LOCKMARK_FIELDS(row, scenario, why)
 
   bool operator==(const failed_run&) const = default;
 };
@@ -53,6 +57,10 @@ struct result_index {
   std::vector<failed_run> failures;
   std::optional<int> exit_status;                                     // set once the command ends
   nlohmann::ordered_json details = nlohmann::ordered_json::object();  // specific to the command
+  LOCKMARK_FIELDS(command, started_utc, lockmark_version, git_revision, directory, options,
+                  signature, jobs, targets, files, servers, clients, exit_status, details, failures,
+                  runs)
+
   // Older versions wrote table_runs.json with nothing but the runs.
   bool has_only_runs = false;
 };

@@ -10,14 +10,10 @@ namespace {
 
 constexpr const char* probe_variable_name = "LOCKMARK_GATE_PROBE";
 
-std::optional<run::probe_finding> read_probe(const nlohmann::ordered_json& section) {
+std::optional<run::probe_finding> read_probe(const stored::probe_section& saved) {
   using enum run::probe_state;
-  if (!section.is_object()) return std::nullopt;
-  const auto state = section.find("state");
-  const auto text = section.find("text");
-  if (state == section.end() || text == section.end() || !text->is_string()) return std::nullopt;
   for (const run::probe_state known : {inconclusive, passed, granted_twice, never_freed}) {
-    if (*state == std::string(name_of(known))) return {{known, text->get<std::string>()}};
+    if (saved.state == name_of(known)) return {{known, saved.text}};
   }
   return std::nullopt;
 }
@@ -25,7 +21,8 @@ std::optional<run::probe_finding> read_probe(const nlohmann::ordered_json& secti
 run::probe_record inherited_probe() {
   const char* const value = std::getenv(probe_variable_name);
   if (value == nullptr) return {};
-  const auto found = read_probe(nlohmann::ordered_json::parse(value, nullptr, false));
+  const auto found = read_probe(
+      stored::decode_usable<stored::probe_section>(stored::json::parse(value, nullptr, false)));
   return {found, found.has_value()};
 }
 
@@ -42,8 +39,7 @@ run::probe_record& probe_memory::record_of(const run::setup& s, const option_val
 }
 
 std::optional<run::probe_finding> probe_of(const report::recorded_run& run) {
-  const nlohmann::ordered_json::json_pointer section("/verdict/probe");
-  return run.content.contains(section) ? read_probe(run.content.at(section)) : std::nullopt;
+  return read_probe(run.verdict.probe);
 }
 
 std::string probe_variable(const run::probe_finding& found) {

@@ -117,8 +117,10 @@ void add_provenance(const catalogue& known, const resolved_target& where, const 
     run_to_end(l, read_server_versions(l, *asker, versions));
   }
   const run::host_facts host = run::describe_host();
-  nlohmann::ordered_json section{{"host", {{"cpu_model", host.cpu_model}, {"cores", host.cores}}}};
-  for (const auto& [name, value] : versions) section["server"][name] = value;
+  stored::provenance_section section;
+  section.host.cpu_model = host.cpu_model;
+  section.host.cores = static_cast<std::uint64_t>(host.cores);
+  section.server.assign(versions.begin(), versions.end());
   const report::provenance facts = report::provenance_of_section(section);
   result.cpu = facts.cpu;
   result.server_version = facts.server_version;

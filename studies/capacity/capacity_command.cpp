@@ -12,7 +12,6 @@
 #include "harness/report/provenance.hpp"
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "runner/clients/client_features.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/saved_command.hpp"
@@ -23,6 +22,7 @@
 #include "studies/capacity/capacity_runs.hpp"
 #include "studies/capacity/report/prometheus.hpp"
 #include "studies/capacity/report/report.hpp"
+#include "studies/capacity/report/saved_study.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -55,12 +55,12 @@ void note_runs(const std::vector<report::recorded_run>& made, capacity::findings
                            (f.server_search && run.name == f.server_search->run);
     const report::row r = report::row_of(run);
     if (!is_search && !r.valid) f.invalid_runs.push_back(run.name);
-    if (const auto changes = report::cluster_messages(run.content); !changes.empty()) {
+    if (const auto changes = report::cluster_messages(run); !changes.empty()) {
       f.notes.push_back(fmt::format("Run {} may have distorted these results: {}.", run.name,
                                     joined(texts_of(changes), {}, "; ")));
     }
   }
-  if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
+  if (!made.empty() && report::provenance_of_run(made.back()).relayed) {
     f.notes.push_back(text_of(message("origin_relayed", {})));
   }
 }
@@ -119,21 +119,19 @@ class capacity_command_run {
   }
 
   // The file may be that of an earlier command, and an external client may have changed.
-  bool can_reuse(const report::json& saved, std::size_t index) const {
-    const auto is_same = [&](const char* field) {
-      return report::look(saved, {field}) == report::look(studies_[index], {field});
-    };
-    return report::is_true(report::look(saved, {"complete"})) && is_same("job") &&
-           is_same("objectives") && is_same("wanted_per_s") &&
-           backend_of(rows_[index].job.job.lock) != "exec";
+  bool can_reuse(const stored::json& saved, std::size_t index) const {
+    const capacity::saved_study was = capacity::load_study(saved);
+    const capacity::saved_study now = capacity::load_study(studies_[index]);
+    return was.complete == true && was.job == now.job && was.objectives == now.objectives &&
+           was.wanted_per_s == now.wanted_per_s && backend_of(rows_[index].job.job.lock) != "exec";
   }
 
   // The index records which study belongs to which row.
   std::vector<bool> reuse_complete_studies() {
     std::vector<bool> is_done(rows_.size(), false);
-    report::json& details = runner_.folder().index().details;
-    const report::json earlier_rows = report::look(details, {"rows"});
-    details["rows"] = report::json::array();
+    stored::json& details = runner_.folder().index().details;
+    const stored::json earlier_rows = stored::member_of(details, "rows");
+    details["rows"] = stored::json::array();
     for (const capacity_row& row : rows_) details["rows"].push_back(row.label);
     if (given_.resume.empty()) return is_done;
     runner_.log("lockmark: a search is one continuous run, so it starts again from the beginning");
@@ -303,7 +301,7 @@ class capacity_command_run {
   runner& runner_;
   std::vector<capacity_row> rows_;
   capacity::settings settings_;
-  std::vector<report::json> studies_;  // one for each row, as far as it has come
+  std::vector<stored::json> studies_;  // one for each row, as far as it has come
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/report/testing/rendered.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "studies/claims/report.hpp"
@@ -60,10 +61,10 @@ TEST(claims_falls, leaves_out_runs_that_were_not_finished) {
 TEST(claims_falls, a_bound_can_win_but_not_lose) {
   const condition a_is_faster{kind::falls, {"a", "b"}, &grants_per_s};
   runs_by_label runs{{"a", {run_with(30)}}, {"b", {run_with(20)}}};
-  runs["a"][0].content["verdict"]["bound"] = ">=";
+  report::edited(runs["a"][0]).content["verdict"]["bound"] = ">=";
   EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::confirmed);
   EXPECT_EQ(judged({kind::above, {"a"}, &grants_per_s, 100}, evidence(runs)), answer::inconclusive);
-  runs["b"][0].content["verdict"]["bound"] = ">=";
+  report::edited(runs["b"][0]).content["verdict"]["bound"] = ">=";
   EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::inconclusive);
   runs["b"].push_back(run_with(21));
   EXPECT_EQ(judged(a_is_faster, evidence(runs)), answer::confirmed);
@@ -71,7 +72,9 @@ TEST(claims_falls, a_bound_can_win_but_not_lose) {
 
 TEST(claims_falls, never_rests_on_an_invalid_run) {
   runs_by_label runs{{"a", {run_with(30)}}, {"b", {run_with(20)}}};
-  runs["b"][0].content["verdict"].update({{"valid", false}, {"reasons", {"the host stalled"}}});
+  report::edited(runs["b"][0])
+      .content["verdict"]
+      .update({{"valid", false}, {"reasons", {"the host stalled"}}});
   claim what;
   what.true_if = {{kind::falls, {"a", "b"}, &grants_per_s}};
   const judgement j = judge(what, evidence(runs));
@@ -81,7 +84,7 @@ TEST(claims_falls, never_rests_on_an_invalid_run) {
 
 TEST(claims_holders, need_a_run_that_injected_its_fault) {
   runs_by_label runs{{"a", {run_with(1)}}, {"b", {run_with(1, 2)}}};
-  for (auto& [label, all] : runs) all[0].content["verdict"]["incomplete"] = true;
+  for (auto& [label, all] : runs) report::edited(all[0]).content["verdict"]["incomplete"] = true;
   EXPECT_EQ(judged({kind::one_holds, {"a"}}, evidence(runs)), answer::inconclusive);
   EXPECT_EQ(judged({kind::one_holds, {"b"}}, evidence(runs)), answer::refuted);
 }
@@ -144,7 +147,7 @@ TEST(claims_never, is_broken_by_a_single_run) {
 TEST(claims_recovery, is_a_grant_after_the_last_fault) {
   const auto run_after = [](json recovery) {
     auto run = run_with(1);
-    run.content["faults"] = json::array({{{"recovery_ns", std::move(recovery)}}});
+    report::edited(run).content["faults"] = json::array({{{"recovery_ns", std::move(recovery)}}});
     return run;
   };
   runs_by_label runs;
@@ -240,7 +243,7 @@ TEST(claims_table, has_all_thirteen_each_with_a_prediction_and_its_condition) {
 TEST(claims_report, has_its_provenance_in_every_format) {
   const claim c = read_claims(workloads::shipped_claims(), "claims.yaml").front();
   report::recorded_run run = report::read_run("harness/report/rows/sample_run.json");
-  run.content.merge_patch(report::sample_origin());
+  report::edited(run).content.merge_patch(report::sample_origin());
   const evidence found({{c.experiments.front().label, {run}}});
   report::expect_in_every_format(output_of({{c, found, judge(c, found)}}, "lockmark"),
                                  report::sample_origin_texts());

@@ -10,20 +10,16 @@
 namespace lockmark::claims {
 namespace {
 
-using json = nlohmann::ordered_json;
-
 bool took_place(const report::recorded_run& r) {
-  return r.content.at("run").at("complete") == true &&
-         !r.content.at("verdict").value("incomplete", false);
+  return r.run.complete && !r.verdict.incomplete;
 }
 
 bool is_violated(const report::recorded_run& r) {
-  const json& found = r.content.at("verdict").at("violations");
-  return found.is_number() && found > 0;
+  return r.violations() > 0;
 }
 
 bool has_valid_timings(const report::recorded_run& r) {
-  return took_place(r) && r.content.at("verdict").value("valid", json()) == true;
+  return took_place(r) && r.verdict.valid == true;
 }
 
 // Violations count even if the run is INVALID.
@@ -34,8 +30,7 @@ bool is_evidence(const report::recorded_run& r) {
 // A gap or a recovery takes as long as a fault or a timeout, whatever the load generator's speed.
 bool is_bound_in(const report::recorded_run& r, const report::figure& what) {
   if (what.name == "recovery" || what.name == "longest_gap") return false;
-  return !r.content.at("verdict").value("bound", json()).is_null() &&
-         report::affected_metrics_of(r.content).includes(what);
+  return !r.verdict.bound.empty() && report::affected_metrics_of(r).includes(what);
 }
 
 }  // namespace
@@ -63,7 +58,7 @@ std::optional<figure> evidence::of(std::string_view label, const report::figure&
     const bool is_timed = what.in == report::unit::time || what.in == report::unit::rate ||
                           what.name == "success_rate";
     if (is_timed ? !has_valid_timings(r) : !took_place(r)) continue;
-    const auto read = report::read_figure(what, r.content);
+    const auto read = report::read_figure(what, r);
     if (!read.value) return std::nullopt;
     values.push_back(*read.value);
     any_refused = any_refused || read.refused;
@@ -89,13 +84,13 @@ std::string evidence::invalid_runs_text() const {
   for (const auto& [label, all] : runs_) {
     const auto first = std::ranges::find_if_not(all, has_valid_timings);
     if (first == all.end()) continue;
-    const json reasons = first->content.at("verdict").value("reasons", json::array());
-    const json why = first->content.at("run").value("why", json());
-    const json reason = why.is_string() || reasons.empty() ? why : reasons.front();
-    parts.push_back(
-        fmt::format("{}: {} of {} runs were INVALID and their timings were left out{}", label,
-                    std::ssize(all) - std::ranges::count_if(all, has_valid_timings), all.size(),
-                    reason.is_string() ? " (" + reason.get<std::string>() + ")" : ""));
+    const std::vector<std::string>& reasons = first->verdict.reasons;
+    const std::string& reason =
+        !first->run.why.empty() || reasons.empty() ? first->run.why : reasons[0];
+    parts.push_back(fmt::format("{}: {} of {} runs were INVALID and their timings were left out{}",
+                                label,
+                                std::ssize(all) - std::ranges::count_if(all, has_valid_timings),
+                                all.size(), reason.empty() ? "" : " (" + reason + ")"));
   }
   return joined(parts, {}, "; ");
 }
@@ -108,9 +103,7 @@ bool evidence::has_incomplete_run() const {
 std::uint64_t evidence::never_recovered(std::string_view label) const {
   const auto& all = of_label(label);
   return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), [](const auto& r) {
-    const auto faults = r.content.find("faults");
-    return is_evidence(r) && faults != r.content.end() && !faults->empty() &&
-           faults->back().at("recovery_ns").is_null();
+    return is_evidence(r) && !r.faults.empty() && !r.faults.back().recovery_ns;
   }));
 }
 

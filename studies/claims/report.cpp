@@ -26,7 +26,7 @@ report::provenance origin_of(const evidence& e, const std::string& label = "") {
   std::vector<report::provenance> all;
   for (const auto& [its_label, runs] : e.all()) {
     if (!label.empty() && its_label != label) continue;
-    for (const auto& run : runs) all.push_back(report::provenance_of_run(run.content));
+    for (const auto& run : runs) all.push_back(report::provenance_of_run(run));
   }
   return report::combined(all);
 }

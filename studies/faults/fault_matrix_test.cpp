@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::report {
@@ -96,8 +97,8 @@ TEST(fault_matrix, on_a_terminal) {
 TEST(fault_matrix, calls_no_run_safe_that_was_cut_short_or_tested_nothing) {
   std::vector<recorded_run> runs(3, run_of("redis/lua", "holder_paused", 0, 1'500'000'000));
   for (const std::size_t cut : {0, 1})
-    runs[cut].content["run"].update({{"complete", false}, {"status", "failed"}});
-  for (const std::size_t idle : {1, 2}) runs[idle].content["verdict"]["held"] = nullptr;
+    edited(runs[cut]).content["run"].update({{"complete", false}, {"status", "failed"}});
+  for (const std::size_t idle : {1, 2}) edited(runs[idle]).content["verdict"]["held"] = nullptr;
   const auto cells = fault_cells(runs);
   EXPECT_EQ(verdict_text(cells[0]),
             "not fully tested; next grant at most 1.5 s after the fault; 2 runs incomplete");
@@ -114,15 +115,17 @@ TEST(fault_matrix, says_never_where_one_run_never_recovered) {
 
 TEST(fault_matrix, shows_the_slowest_recovery_of_a_run_with_several_faults) {
   recorded_run run = run_of("redis/lua", "two_faults", 0, 4'000'000'000);
-  json& faults = run.content["faults"];
-  faults[0].update({{"blocked_ns", 4'000'000'000}, {"harmless", false}});
-  faults.push_back(json(faults[0]));
-  faults[1].update({{"recovery_ns", 1'000'000}, {"blocked_ns", 0}});
+  std::vector<stored::fault>& faults = run.faults;
+  faults[0].blocked_ns = 4e9;
+  faults.resize(2, stored::fault(faults[0]));
+  faults[1].recovery_ns = 1e6;
+  faults[1].blocked_ns = 0;
   EXPECT_THAT(faults_as("md", {run}), HasSubstr("safe, 4.0 s"));
-  faults[0]["blocked_ns"] = 0;
+  faults[0].blocked_ns = 0;
   EXPECT_EQ(recovery_text(fault_cells({run})[0]), "<= 4.0 s");
   EXPECT_EQ(json::parse(faults_as("json", {run}))[0]["has_upper_bounds"], true);
-  faults[0].update({{"recovery_ns", nullptr}, {"blocked_ns", 30'000'000'000}});
+  faults[0].recovery_ns.reset();
+  faults[0].blocked_ns = 30e9;
   fault_cell unrecovered = fault_cells({run})[0];
   EXPECT_EQ(recovery_text(unrecovered), ">= 30.0 s");
   unrecovered.stuck = 1;
@@ -149,7 +152,8 @@ TEST(fault_matrix, is_one_for_each_backend) {
 TEST(fault_matrix, keeps_clients_with_one_label_apart_beside_a_built_in_lock) {
   std::vector<recorded_run> runs{run_of("redis/lua", "holder_paused", 0, 1)};
   for (const char* file : {"a/lock.py", "b/lock.py"}) {
-    json& content = runs.emplace_back(run_of("exec/lock", "holder_paused", 0, 1)).content;
+    edited run(runs.emplace_back(run_of("exec/lock", "holder_paused", 0, 1)));
+    json& content = run.content;
     content["provenance"]["lock_options"]["client"] = file;
     content["provenance"]["server"]["client.label"] = "mine";
   }
@@ -161,7 +165,7 @@ TEST(fault_matrix, keeps_clients_with_one_label_apart_beside_a_built_in_lock) {
 
 TEST(fault_matrix, has_its_provenance_in_every_format) {
   recorded_run run = run_of("redis/lua", "holder_paused", 2, 1);
-  run.content.merge_patch(sample_origin());
+  edited(run).content.merge_patch(sample_origin());
   const output result = faults_output({run}, {"redis/setnx: <no> lease"});
   expect_in_every_format(result, sample_origin_texts());
   EXPECT_THAT(render(result, "junit"), HasSubstr("failures=\"1\" errors=\"0\" skipped=\"1\""));
@@ -170,9 +174,9 @@ TEST(fault_matrix, has_its_provenance_in_every_format) {
 
 recorded_run paused_run(const std::string& lock) {
   recorded_run run = run_of(lock, "holder_paused", 1, 1'500'000'000);
-  run.content["faults"][0].update(
+  edited(run).content["faults"][0].update(
       {{"kind", "pause_holder"}, {"at_s", 0.5}, {"for_s", 3}, {"violations", 1}});
-  run.content["safety"].merge_patch(json::parse(R"({"guard": {"lost_updates": 2}, "holds": [
+  edited(run).content["safety"].merge_patch(json::parse(R"({"guard": {"lost_updates": 2}, "holds": [
       {"client": [0, 1], "granted_ns": [0, 2e9], "release_sent_ns": [4e9, 3e9],
        "overlaps": [{"from_ns": 2e9, "to_ns": 3e9}]}]})"));
   return run;
@@ -200,7 +204,7 @@ TEST(fault_summary, passes_only_a_complete_run) {
   recorded_run run = run_of("redis/lua", "holder_killed", 0, 1);
   EXPECT_THAT(brief_faults(faults_output({run}, {})),
               testing::EndsWith("PASS: redis/lua had one holder at a time in holder_killed.\n"));
-  run.content["run"].update({{"complete", false}, {"status", "failed"}});
+  edited(run).content["run"].update({{"complete", false}, {"status", "failed"}});
   EXPECT_THAT(brief_faults(faults_output({run}, {})),
               testing::AllOf(HasSubstr("not fully tested"), HasSubstr("UNDECIDED: ")));
 }

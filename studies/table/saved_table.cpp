@@ -17,45 +17,61 @@ using table_json = nlohmann::ordered_json;
 // In the order of report::layout.
 constexpr std::array<std::string_view, 4> layout_names{"overview", "topologies", "sweep",
                                                        "by_scenario"};
-constexpr std::array<std::pair<const char*, std::string recorded_row::*>, 9> row_texts{{
-    {"name", &recorded_row::lock_name},
-    {"lock", &recorded_row::lock},
-    {"client_file", &recorded_row::client_file},
-    {"implementation", &recorded_row::implementation},
-    {"safety_class", &recorded_row::safety_class},
-    {"scenario", &recorded_row::scenario},
-    {"target", &recorded_row::target},
-    {"sweep_value", &recorded_row::sweep_value},
-    {"failure", &recorded_row::failure},
-}};
 
-report::recorded_run run_named(const table_json& name, const std::filesystem::path& file) {
-  return report::read_run(file.parent_path() /
-                          checked_run_name(name.get<std::string>(), file.string()));
+struct saved_row {
+  std::string name, lock, client_file, implementation, safety_class, scenario, target, sweep_value,
+      failure;
+  std::vector<std::string> runs, trials;
+  LOCKMARK_FIELDS(name, lock, client_file, implementation, safety_class, scenario, target,
+                  sweep_value, failure, runs, trials)
+};
+
+struct saved_scenario {
+  std::string title, job;
+  LOCKMARK_FIELDS(title, job)
+};
+
+// The `details` of the index.
+struct saved_table {
+  std::string layout;
+  std::uint64_t repeats = 1;
+  bool fastest_first = false, full = false;
+  std::string sweep_key;
+  std::vector<std::string> sweep_values;
+  std::vector<saved_scenario> scenarios;
+  std::vector<saved_row> rows;
+  LOCKMARK_FIELDS(layout, repeats, fastest_first, full, sweep_key, sweep_values, scenarios, rows)
+};
+
+// A row of table.json, which is all that older versions saved.
+struct exported_row {
+  std::string lock, implementation, safety_class, scenario, topology, sweep, run;
+  std::vector<std::string> runs, reasons;
+  LOCKMARK_FIELDS(lock, implementation, safety_class, scenario, topology, sweep, run, runs, reasons)
+};
+
+report::recorded_run run_named(const std::string& name, const std::filesystem::path& file) {
+  return report::read_run(file.parent_path() / checked_run_name(name, file.string()));
 }
 
-table_record table_in_index(const table_json& details, const std::filesystem::path& file) {
+table_record table_in_index(const saved_table& saved, const std::filesystem::path& file) {
   table_record table;
-  const auto* const shape =
-      std::ranges::find(layout_names, details.at("layout").get<std::string>());
+  const auto* const shape = std::ranges::find(layout_names, saved.layout);
   if (shape == layout_names.end()) throw usage_error("{}: has an unknown layout", file.string());
   table.shape = static_cast<report::layout>(shape - layout_names.begin());
-  details.at("repeats").get_to(table.repeats);
-  details.at("fastest_first").get_to(table.fastest_first);
-  details.at("full").get_to(table.full);
-  details.at("sweep_key").get_to(table.sweep_key);
-  details.at("sweep_values").get_to(table.sweep_values);
-  for (const table_json& scenario : details.at("scenarios")) {
-    table.scenarios.emplace_back(
-        scenario.at("title").get<std::string>(),
-        config::parse_job(scenario.at("job").get<std::string>(), file.string()));
-  }
-  for (const table_json& saved : details.at("rows")) {
-    recorded_row& row = table.rows.emplace_back();
-    for (const auto& [name, member] : row_texts) saved.at(name).get_to(row.*member);
-    for (const table_json& name : saved.at("runs")) row.add(row.runs.size(), run_named(name, file));
-    for (const table_json& name : saved.value("trials", table_json()))
-      row.add_trial(run_named(name, file));
+  table.repeats = saved.repeats;
+  table.fastest_first = saved.fastest_first;
+  table.full = saved.full;
+  table.sweep_key = saved.sweep_key;
+  table.sweep_values = saved.sweep_values;
+  for (const auto& [title, job] : saved.scenarios)
+    table.scenarios.emplace_back(title, config::parse_job(job, file.string()));
+  for (const saved_row& s : saved.rows) {
+    recorded_row& row = table.rows.emplace_back(
+        recorded_row{s.name, s.lock, s.client_file, s.implementation, s.safety_class, s.scenario,
+                     s.target, s.sweep_value, s.failure});
+    for (const std::string& name : s.runs) row.add(row.runs.size(), run_named(name, file));
+    for (const std::string& name : s.trials) row.add_trial(run_named(name, file));
   }
   return table;
 }
@@ -77,24 +93,15 @@ void infer_layout(const std::vector<std::string>& arguments, table_record& table
   table.fastest_first = has("speed --order=speed") || !has("--full --preset* *article");
 }
 
-std::string text_or_empty(const table_json& object, const char* key) {
-  return object.contains(key) && object.at(key).is_string() ? object.at(key).get<std::string>()
-                                                            : "";
-}
-
-recorded_row row_in_table_json(const table_json& saved, table_record& table) {
-  recorded_row row{};
-  row.lock = row.lock_name = saved.at("lock").get<std::string>();
-  row.implementation = text_or_empty(saved, "implementation");
-  row.safety_class = text_or_empty(saved, "safety_class");
-  saved.at("scenario").get_to(row.scenario);
-  saved.at("topology").get_to(row.target);
-  if (const std::string sweep = text_or_empty(saved, "sweep"); !sweep.empty()) {
+recorded_row row_in_table_json(const exported_row& s, table_record& table) {
+  recorded_row row{s.lock,         s.lock,     "",         s.implementation,
+                   s.safety_class, s.scenario, s.topology, ""};
+  if (const std::string& sweep = s.sweep; !sweep.empty()) {
     table.sweep_key = sweep.substr(0, sweep.find('='));
     row.sweep_value = sweep.substr(sweep.find('=') + 1);
   }
-  if (text_or_empty(saved, "run").empty()) {
-    row.failure = saved.at("reasons").empty() ? "unknown" : saved.at("reasons").back();
+  if (s.run.empty()) {
+    row.failure = s.reasons.empty() ? "unknown" : s.reasons.back();
     constexpr std::string_view label = "not measured: ";
     if (row.failure.starts_with(label)) row.failure.erase(0, label.size());
   }
@@ -105,22 +112,21 @@ table_record table_in_table_json(const std::filesystem::path& file) {
   table_record table;
   std::vector<std::string> arguments;
   std::map<std::string, std::string> first_run_at;  // by sweep value
-  for (const table_json& saved : table_json::parse(read_input_file(file, max_result_bytes))) {
+  const auto rows = table_json::parse(read_input_file(file, max_result_bytes));
+  for (const auto& saved : stored::decode<std::vector<exported_row>>(rows)) {
     recorded_row& row = table.rows.emplace_back(row_in_table_json(saved, table));
     if (!row.sweep_value.empty()) first_run_at.try_emplace(row.sweep_value, "~");
     if (!row.failure.empty()) continue;
-    const bool has_several = saved.contains("runs") && !saved.at("runs").empty();
-    for (const table_json& name : has_several ? saved.at("runs") : table_json{saved.at("run")}) {
+    for (const std::string& name : saved.runs.empty() ? std::vector{saved.run} : saved.runs) {
       const report::recorded_run run = run_named(name, file);
       row.add(row.runs.size(), run);
-      run.content.at("run").at("arguments").get_to(arguments);
+      arguments = run.run.arguments;
       if (!row.sweep_value.empty()) {
         first_run_at[row.sweep_value] = std::min(first_run_at[row.sweep_value], run.name);
       }
       const auto is_known = [&row](const auto& scenario) { return scenario.first == row.scenario; };
       if (std::ranges::any_of(table.scenarios, is_known)) continue;
-      const std::string yaml = run.content.at("provenance").at("job");
-      table.scenarios.emplace_back(row.scenario, config::draft_job(yaml, run.name));
+      table.scenarios.emplace_back(row.scenario, config::draft_job(run.provenance.job, run.name));
     }
     table.repeats = std::max<std::uint64_t>(table.repeats, row.runs.size());
   }
@@ -134,27 +140,33 @@ table_record table_in_table_json(const std::filesystem::path& file) {
 }  // namespace
 
 nlohmann::ordered_json table_details(const table_record& table) {
-  table_json details{{"layout", layout_names.at(static_cast<std::size_t>(table.shape))},
-                     {"repeats", table.repeats},
-                     {"fastest_first", table.fastest_first},
-                     {"full", table.full},
-                     {"sweep_key", table.sweep_key},
-                     {"sweep_values", table.sweep_values},
-                     {"scenarios", table_json::array()},
-                     {"rows", table_json::array()}};
-  for (const auto& [title, job] : table.scenarios) {
-    details["scenarios"].push_back(
-        {{"title", title}, {"job", config::print_job(config::redacted(job))}});
+  saved_table saved{std::string(layout_names.at(static_cast<std::size_t>(table.shape))),
+                    table.repeats,
+                    table.fastest_first,
+                    table.full,
+                    table.sweep_key,
+                    table.sweep_values,
+                    {},
+                    {}};
+  for (const auto& [title, job] : table.scenarios)
+    saved.scenarios.push_back({title, config::print_job(config::redacted(job))});
+  for (const recorded_row& r : table.rows) {
+    if (!r.has_result()) continue;
+    saved.rows.push_back({r.lock_name,
+                          r.lock,
+                          r.client_file,
+                          r.implementation,
+                          r.safety_class,
+                          r.scenario,
+                          r.target,
+                          r.sweep_value,
+                          r.failure,
+                          {},
+                          {}});
+    for (const auto& [repetition, run] : r.runs) saved.rows.back().runs.push_back(run.run);
+    for (const auto& [clients, run] : r.trials) saved.rows.back().trials.push_back(run.run);
   }
-  for (const recorded_row& row : table.rows) {
-    if (!row.has_result()) continue;
-    table_json& saved = details["rows"].emplace_back();
-    for (const auto& [name, member] : row_texts) saved[name] = row.*member;
-    saved["runs"] = table_json::array();
-    for (const auto& [repetition, run] : row.runs) saved["runs"].push_back(run.run);
-    for (const auto& [clients, run] : row.trials) saved["trials"].push_back(run.run);
-  }
-  return details;
+  return stored::encode(saved);
 }
 
 table_record read_table(const std::filesystem::path& folder) {
@@ -163,8 +175,9 @@ table_record read_table(const std::filesystem::path& folder) {
   const std::filesystem::path file =
       is_indexed ? index_file(folder, "table") : folder / "table.json";
   try {
-    table_record table =
-        is_indexed ? table_in_index(index->details, file) : table_in_table_json(file);
+    table_record table = is_indexed
+                             ? table_in_index(stored::decode<saved_table>(index->details), file)
+                             : table_in_table_json(file);
     if (table.rows.empty()) throw usage_error("{}: the table has no rows", file.string());
     return with_sweep_gaps(std::move(table));
   } catch (const table_json::exception&) {

@@ -57,7 +57,7 @@ std::vector<finding_rule> finding_rules() {
 std::vector<violation> check_findings(std::string_view path, std::string_view text) {
   static const std::vector<finding_rule> rules = finding_rules();
   std::vector<violation> found;
-  if (is_for_tests(path) || path == "harness/verdict/earlier_formats.hpp") return found;
+  if (is_for_tests(path) || path == "harness/stored/run_record.cpp") return found;
   const auto is_in = [path](std::string_view start) { return path.starts_with(start); };
   for (const finding_rule& rule : rules) {
     if (std::ranges::none_of(rule.applies_to, is_in) || std::ranges::any_of(rule.except, is_in))

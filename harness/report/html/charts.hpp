@@ -38,7 +38,7 @@ json percentile_chart(const subject& s, chart_sheet& sheet);
 json heat_chart(const subject& s, chart_sheet& sheet);
 json rate_chart(const subject& s, chart_sheet& sheet);
 // Faults and other events during the run: no more than a chart has room for.
-json marks_of(const subject& s);
+std::vector<stored::mark> marks_of(const subject& s);
 json outcome_chart(const subject& s, chart_sheet& sheet);
 // Grants of each client, most first; many clients are shown in groups. Nothing if the run does not
 // have them: older minors, more than 1,000 clients.

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdlib>
 #include <optional>
 
 #include "harness/stats/hlog.hpp"
@@ -12,28 +11,27 @@
 namespace lockmark::report::html {
 namespace {
 
-// A percentile among failed attempts is the text "> N".
-double latency_in(const json& value) {
-  if (!value.is_string()) return real_of(value);
-  const std::string text = value;
-  return text.starts_with('>') ? std::strtod(text.c_str() + 1, nullptr) : 0;
-}
+// A line of timeline.jsonl, apart from its counts.
+struct saved_interval {
+  stored::number at_s;
+  double length_s = 0;
+  std::uint64_t scheduled = 0;
+  stored::time_value response_p50_ns, response_p99_ns;
+  LOCKMARK_FIELDS(at_s, length_s, scheduled, response_p50_ns, response_p99_ns)
+};
 
-std::optional<stretch> parse(const std::string& line) {
-  const json content = json::parse(line, nullptr, false);
-  if (!content.is_object() || !look(content, {"at_s"}).is_number()) return std::nullopt;
-  stretch s;
-  s.begin_s = real_of(look(content, {"at_s"}));
-  s.length_s = real_of(look(content, {"length_s"}));
-  s.attempts = count_of(look(content, {"attempts"}));
-  s.dropped = count_of(look(content, {"dropped"}));
-  s.scheduled = count_of(look(content, {"scheduled"}));
-  s.p50_ns = latency_in(look(content, {"response_p50_ns"}));
-  s.p99_ns = latency_in(look(content, {"response_p99_ns"}));
-  for (std::size_t e = 0; e < endings.size(); ++e) {
-    s.ended[e] = count_of(look(content, {endings[e].key.data()}));
-  }
+std::optional<stretch> parse(const std::string& line) try {
+  const json content = json::parse(line);
+  const auto saved = stored::decode<saved_interval>(content);
+  const auto counts = stored::decode<stored::counts_section>(content);
+  if (!saved.at_s) return std::nullopt;
+  stretch s{*saved.at_s, saved.length_s, counts.attempts, counts.dropped, saved.scheduled};
+  s.p50_ns = static_cast<double>(saved.response_p50_ns.ns);
+  s.p99_ns = static_cast<double>(saved.response_p99_ns.ns);
+  for (std::size_t e = 0; e < endings.size(); ++e) s.ended[e] = counts.*endings[e].count;
   return s;
+} catch (const json::exception&) {
+  return std::nullopt;
 }
 
 void add(stretch& to, const stretch& more) {

@@ -18,24 +18,26 @@
 #include "harness/report/html/look.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
+#include "harness/stored/run_record.hpp"
 
 namespace lockmark::report::html {
 
-// The possible outcomes of an attempt: the key in run.json and timeline.jsonl, and words.
+// The possible outcomes of an attempt: their count and their words.
 struct ending {
-  std::string_view key;
+  std::uint64_t stored::counts_section::* count;
   std::string_view words;
 };
 inline constexpr std::array<ending, 8> endings{
-    ending{"granted", "granted"},
-    ending{"refused_busy", "refused before the wait timeout, not retried"},
-    ending{"refused_deadline", "refused: not granted within the wait timeout"},
-    ending{"refused_conflict", "refused: lost to conflicts"},
-    ending{"unavailable", "no server was reachable"},
-    ending{"doubt_deadline", "in doubt: no reply to the request"},
-    ending{"doubt_lost",
+    ending{&stored::counts_section::granted, "granted"},
+    ending{&stored::counts_section::refused_busy, "refused before the wait timeout, not retried"},
+    ending{&stored::counts_section::refused_deadline,
+           "refused: not granted within the wait timeout"},
+    ending{&stored::counts_section::refused_conflict, "refused: lost to conflicts"},
+    ending{&stored::counts_section::unavailable, "no server was reachable"},
+    ending{&stored::counts_section::doubt_deadline, "in doubt: no reply to the request"},
+    ending{&stored::counts_section::doubt_lost,
            "in doubt: failed with an error, such as an exception or a lost connection"},
-    ending{"in_flight_at_end", "still waiting at the end of the run"}};
+    ending{&stored::counts_section::in_flight_at_end, "still waiting at the end of the run"}};
 
 struct stretch {
   double begin_s = 0;   // since the start of the window
@@ -106,6 +108,7 @@ inline constexpr std::array<double, 8> tabled{0.5, 0.75, 0.9, 0.95, 0.99, 0.999,
 // From histograms; `bound`: the times are upper limits.
 curve curve_of(std::string name, const stats::attempts& all, bool bound);
 // From the few quantiles in run.json.
-curve curve_of_summary(std::string name, const json& quantiles, bool bound);
+curve curve_of_summary(std::string name, const std::vector<stored::quantile>& quantiles,
+                       bool bound);
 
 }  // namespace lockmark::report::html

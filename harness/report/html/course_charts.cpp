@@ -15,11 +15,8 @@ constexpr std::size_t most_marks = 400;
 
 json marks_json(const subject& s) {
   json all = json::array();
-  for (const json& m : marks_of(s)) {
-    all.push_back({{"at", real_of(look(m, {"at_s"}))},
-                   {"for", real_of(look(m, {"for_s"}))},
-                   {"kind", shown(look(m, {"kind"}))}});
-  }
+  for (const stored::mark& m : marks_of(s))
+    all.push_back({{"at", m.at_s}, {"for", m.for_s}, {"kind", m.kind}});
   return all;
 }
 
@@ -58,14 +55,14 @@ json rates(const subject& s, const std::string& name, Count count) {
   return {{"name", name}, {"values", std::move(values)}};
 }
 
-json rate_series(const subject& s, const json& offered) {
+json rate_series(const subject& s, const stored::number& offered) {
   json all = json::array();
-  const bool varies = !s.at({"stages"}).empty() || s.at({"trace"}).is_object();
+  const bool varies = !s.run.stages.empty() || s.run.trace;
   if (varies) {
     all.push_back(rates(s, "offered", [](const stretch& t) { return t.scheduled; }));
-  } else if (offered.is_number()) {
+  } else if (offered) {
     json values = json::array();
-    for (std::size_t i = 0; i < s.stretches.size(); ++i) values.push_back(offered);
+    for (std::size_t i = 0; i < s.stretches.size(); ++i) values.push_back(*offered);
     all.push_back({{"name", "offered"}, {"values", std::move(values)}});
   }
   const auto some = [&](auto count) {
@@ -79,7 +76,7 @@ json rate_series(const subject& s, const json& offered) {
   if (!all_granted) {
     all.push_back(rates(s, "granted", [](const stretch& t) { return t.granted(); }));
   }
-  if (offered.is_number() || some(dropped)) all.push_back(rates(s, "dropped", dropped));
+  if (offered || some(dropped)) all.push_back(rates(s, "dropped", dropped));
   return all;
 }
 
@@ -113,7 +110,7 @@ json heat_chart(const subject& s, chart_sheet& sheet) {
 }
 
 json rate_chart(const subject& s, chart_sheet& sheet) {
-  const json& offered = s.at({"harness", "offered_per_s"});
+  const stored::number& offered = s.run.harness.offered_per_s;
   const json series = rate_series(s, offered);
   json rows = json::array();
   for (std::size_t i = 0; i < s.stretches.size(); ++i) {
@@ -122,7 +119,7 @@ json rate_chart(const subject& s, chart_sheet& sheet) {
     rows.push_back(numbers_row(span_text(s, i), std::move(cells)));
   }
   return sheet.place({{"id", s.id + "-rates"},
-                      {"offered", offered.is_number()},
+                      {"offered", offered.has_value()},
                       {"series", series},
                       {"rows", rows}},
                      {{"kind", "rates"},
@@ -132,12 +129,11 @@ json rate_chart(const subject& s, chart_sheet& sheet) {
                       {"marks", marks_json(s)}});
 }
 
-json marks_of(const subject& s) {
-  json marks = s.at({"marks"});  // added after the first version of the schema
-  if (!marks.is_array()) return json::array();
-  if (marks.size() > most_marks) marks.erase(marks.begin() + most_marks, marks.end());
-  for (json& mark : marks) {
-    if (shown(look(mark, {"kind"})).ends_with("stood_still")) mark["kind"] = "stall";
+std::vector<stored::mark> marks_of(const subject& s) {
+  std::vector<stored::mark> marks = s.run.marks;
+  marks.resize(std::min(marks.size(), most_marks));
+  for (stored::mark& mark : marks) {
+    if (mark.kind.ends_with("stood_still")) mark.kind = "stall";
   }
   return marks;
 }

@@ -30,13 +30,12 @@ std::vector<curve_point> points_of(const stats::attempts& all) {
 // The harness with a memory lock in place of a server; two quantiles are known.
 curve floor_curve(const subject& s) {
   curve c{"load generator overhead (no server)", {}, {}};
-  const json& floor = s.at({"harness", "floor"});
-  for (const auto& [q, key] :
-       {std::pair(0.5, "response_p50_ns"), std::pair(0.99, "response_p99_ns")}) {
-    const json& value = look(floor, {key});
-    if (!value.is_number_integer()) continue;
-    c.points.push_back({1 / (1 - q), value.get<std::int64_t>()});
-    c.shown[q] = shown_time(value);
+  const auto& floor = s.run.harness.floor;
+  for (const auto& [q, time] :
+       {std::pair(0.5, floor.response_p50_ns), {0.99, floor.response_p99_ns}}) {
+    if (!time) continue;
+    c.points.push_back({1 / (1 - q), time->ns});
+    c.shown[q] = time_text(time);
   }
   return c;
 }
@@ -61,15 +60,14 @@ curve curve_of(std::string name, const stats::attempts& all, bool bound) {
   return c;
 }
 
-curve curve_of_summary(std::string name, const json& quantiles, bool bound) {
+curve curve_of_summary(std::string name, const std::vector<stored::quantile>& quantiles,
+                       bool bound) {
   curve c{std::move(name), {}, {}};
-  if (!quantiles.is_array()) return c;
-  for (const json& entry : quantiles) {
-    const double q = real_of(look(entry, {"q"}));
-    const json& value = look(entry, {"value_ns"});
-    if (!(q > 0 && q < 1) || value.is_null()) continue;
-    c.shown[q] = shown_percentile(value, look(entry, {"refused"}), bound);
-    if (value.is_number_integer()) c.points.push_back({1 / (1 - q), value.get<std::int64_t>()});
+  for (const stored::quantile& entry : quantiles) {
+    if (!(entry.q > 0 && entry.q < 1) || !entry.value_ns) continue;
+    const time_value value{entry.value_ns->ns, entry.value_ns->censored, entry.refused};
+    c.shown[entry.q] = time_text(value, bound);
+    if (!value.censored) c.points.push_back({1 / (1 - entry.q), value.ns});
   }
   return c;
 }

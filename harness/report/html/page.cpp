@@ -58,11 +58,11 @@ std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
 }
 
 // A run that is not shown in full has a timeline only for an overlap.
-std::string run_markup(const subject& s, const json& data) {
+std::string run_markup(const subject& s, const json& data, bool in_full) {
   constexpr std::size_t most_holders = 8;
-  sheet_timeline holders = hold_timeline(s.run.content, most_holders);
+  sheet_timeline holders = hold_timeline(s.run, most_holders);
   sheet_section picture;
-  if (is_true(data.at("full")) || has_span(holders, span_kind::overlap)) {
+  if (in_full || has_span(holders, span_kind::overlap)) {
     picture.add_timeline(std::move(holders));
   }
   return filled("run", data) + section_html(picture) + filled("run_details", data);
@@ -80,7 +80,7 @@ std::string page(const std::vector<fs::path>& runs) {
     const json data = run_data(subjects[0], true, sheet);
     shell.title = data.at("title");
     shell.header = filled("about", data);
-    shell.main = "<nav></nav>\n" + run_markup(subjects[0], data);
+    shell.main = "<nav></nav>\n" + run_markup(subjects[0], data, true);
   } else {
     json each = json::array();
     const bool in_full = subjects.size() <= most_in_full;
@@ -91,7 +91,8 @@ std::string page(const std::vector<fs::path>& runs) {
     shell.main = filled("overview", data);
     for (std::size_t i = 0; i < subjects.size(); ++i) {
       const json& run = data["runs"][i];
-      shell.main += filled("open_run", run) + run_markup(subjects[i], run) + "</details>\n";
+      shell.main +=
+          filled("open_run", run) + run_markup(subjects[i], run, in_full) + "</details>\n";
     }
   }
   json scripts{{"chart_data", sheet.data()}};

@@ -11,6 +11,7 @@
 #include "harness/report/run/wait_text.hpp"
 #include "harness/report/sheet/shell.hpp"
 #include "harness/report/text/run_numbers.hpp"
+#include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report::html {
@@ -23,16 +24,11 @@ std::string title_of(const subject& s) {
   return scenario.empty() ? s.label : fmt::format("{}, {}", s.label, scenario);
 }
 
-std::string cell_of(const row& r, std::string_view name) {
-  return r.cell(name);
-}
-
 // "45.1 to 48.9 ms"; the unit appears twice only if the two differ.
-std::string interval_of(const json& entry) {
-  const json& low_ns = look(entry, {"low_ns"});
-  if (low_ns.is_null()) return "-";
-  std::string low = shown_time(low_ns);
-  const std::string high = shown_time(look(entry, {"high_ns"}));
+std::string interval_of(const stored::quantile& entry) {
+  if (!entry.low_ns) return "-";
+  std::string low = time_text(entry.low_ns);
+  const std::string high = time_text(entry.high_ns);
   const auto unit = low.rfind(' ');
   if (unit != std::string::npos && high.ends_with(low.substr(unit))) low.resize(unit);
   return fmt::format("{} to {}", low, high);
@@ -43,21 +39,19 @@ struct quantile {
   std::string interval = "-";
 };
 
-quantile quantile_of(const subject& s, const char* which, double q) {
-  const json& all = s.at({"quantiles", which, "quantiles"});
-  if (!all.is_array()) return {};
-  for (const json& entry : all) {
-    if (real_of(look(entry, {"q"})) != q) continue;
-    if (is_true(look(entry, {"refused"}))) return {shown_percentile({}, true)};
-    return {s.time(look(entry, {"value_ns"}), real_of(look(entry, {"q"}))), interval_of(entry)};
-  }
-  return {};
+quantile quantile_of(const subject& s, const stored::latencies& of, double q) {
+  const auto entry = std::ranges::find(of.quantiles, q, &stored::quantile::q);
+  if (entry == of.quantiles.end()) return {};
+  if (entry->refused) return {time_text(time_value{.refused = true})};
+  const bool is_bound = s.in_table.bound && s.in_table.affected.includes_quantile(q);
+  return {time_text(entry->value_ns, is_bound), interval_of(*entry)};
 }
 
 json quantile_rows(const subject& s) {
   json rows = json::array();
   for (const double q : {0.5, 0.9, 0.95, 0.99, 0.999, 0.9999}) {
-    const quantile response = quantile_of(s, "response", q), service = quantile_of(s, "service", q);
+    const quantile response = quantile_of(s, s.run.quantiles.response, q),
+                   service = quantile_of(s, s.run.quantiles.service, q);
     if (response.text == "-" && service.text == "-") continue;
     rows.push_back(numbers_row(name_of_quantile(q),
                                {response.text, response.interval, service.text, service.interval}));
@@ -82,21 +76,15 @@ void add_verdict(const subject& s, json& data) {
   data["verdict_is"][verdict] = true;
   if (r.untested) data["untested"] = text_of(*r.untested);
   if (r.partly_checked) data["partly_checked"] = text_of(*r.partly_checked);
-  const double below = real_of(s.at({"verdict", "exposure", "violation_share_below_95"}));
-  data["only_one"] = s.at({"verdict", "violations"}) == 1;
-  data["cause"] = verdict == "broken" ? fault_at_violation(s.run.content) : "";
-  const std::optional<message> by_cluster = cluster_cause(s.run.content);
-  data["cluster_cause"] = by_cluster ? text_of(*by_cluster) : "";
+  const double below = s.run.verdict.exposure.violation_share_below_95;
+  data["only_one"] = s.run.violations() == 1;
+  data["cause"] = verdict == "broken" ? fault_at_violation(s.run) : "";
+  data["cluster_cause"] = s.run.verdict.cause ? text_of(*s.run.verdict.cause) : "";
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
-  data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
-  for (const json& finding : s.at({"verdict", "progress", "unserved"})) {
-    const auto is_same = [&](const json& key) { return key.at("text") == finding.at("text"); };
-    if (std::ranges::none_of(data["blocked_keys"], is_same))
-      data["blocked_keys"].push_back(finding);
-  }
-  data["error_texts"] = s.at({"verdict", "errors", "texts"});
+  data["blocked_keys"] = progress_texts(s.run, 0, SIZE_MAX);
+  data["error_texts"] = stored::encode(s.run.verdict.errors.texts);
   data["only_stale_tokens"] = r.only_stale_tokens;
-  data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));
+  data["exposure"] = exposure_text(s.run.verdict.exposure.of);
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
   data["fewer_than"] = rare ? with_separators(fmt::format("{:.0f}", std::floor(1 / below))) : "";
@@ -109,24 +97,24 @@ void add_verdict(const subject& s, json& data) {
   data["is_own_limit"] = r.affected.is_own_limit;
   data["trust"] = box_class(trust);
   data["shade_of_figures"] = word_class(trust);
-  data["figures_are"][!r.complete           ? "incomplete"
-                      : r.fell_short        ? "short"
-                      : !r.valid            ? (verdict == "unknown" ? "of_nothing" : "wrong")
-                      : r.stuck()           ? "stuck"
-                      : r.bound             ? "bounds"
-                      : r.unexpected_errors ? "errors"
-                      : is_true(s.at({"verdict", "saturated"})) ? "saturated"
-                                                                : "right"] = true;
+  data["figures_are"][!r.complete               ? "incomplete"
+                      : r.fell_short            ? "short"
+                      : !r.valid                ? (verdict == "unknown" ? "of_nothing" : "wrong")
+                      : r.stuck()               ? "stuck"
+                      : r.bound                 ? "bounds"
+                      : r.unexpected_errors     ? "errors"
+                      : s.run.verdict.saturated ? "saturated"
+                                                : "right"] = true;
 }
 
 void add_figures(const subject& s, json& data) {
   const row& r = s.in_table;
   const auto entry = [&](double q) -> json {
-    const quantile found = quantile_of(s, "response", q);
+    const quantile found = quantile_of(s, s.run.quantiles.response, q);
     return {{"text", found.text}, {"interval", found.interval}};
   };
-  data["tps"] = cell_of(r, "tps");
-  data["success"] = cell_of(r, "success_rate");
+  data["tps"] = r.cell("tps");
+  data["success"] = r.cell("success_rate");
   data["attempts"] = r.samples();
   data["p50"] = entry(0.5);
   data["p99"] = entry(0.99);
@@ -134,64 +122,53 @@ void add_figures(const subject& s, json& data) {
   data["tiles"] = json::array();
   if (has_refused_percentile(r)) {
     data["tiles"].push_back({{"head", "p50 of the grants"},
-                             {"text", cell_of(r, "granted_p50")},
+                             {"text", r.cell("granted_p50")},
                              {"note", "grants only: " + grants_text(r)}});
   }
   if (r["late_grants"].value > 0) {
-    const std::string overrun = shown_time(s.at({"late_grants", "max_overrun_ns"}));
+    const std::string overrun = time_text(s.run.late_grants.max_overrun_ns);
     data["tiles"].push_back({{"head", "late grants"},
-                             {"text", cell_of(r, "late_grants")},
+                             {"text", r.cell("late_grants")},
                              {"note", fmt::format("up to {} after the timeout", overrun)}});
   }
   for (const figure& f : figures()) {
     if (!f.tile.title.empty()) {
       data["tiles"].push_back(
-          {{"head", metric_label(f)}, {"text", cell_of(r, f.name)}, {"note", f.tile.note}});
+          {{"head", metric_label(f)}, {"text", r.cell(f.name)}, {"note", f.tile.note}});
     }
     if (f.column.head.empty()) continue;
     // Beside other runs; a quantile with its interval below it in small type.
-    const quantile shown = f.q > 0 ? quantile_of(s, "response", f.q) : quantile{cell_of(r, f.name)};
+    const quantile shown =
+        f.q > 0 ? quantile_of(s, s.run.quantiles.response, f.q) : quantile{r.cell(f.name)};
     data[f.of_verdict ? "verdict_cells" : "cells"].push_back(
         {{"text", shown.text}, {"interval", shown.interval == "-" ? "" : shown.interval}});
   }
 }
 
 // The times of both holds count from the first grant.
-json example(const json& violation) {
-  const double origin_ns = real_of(look(violation, {"first", "granted_ns"}));
-  json holds = json::array();
-  for (const char* key : {"first", "second"}) {
-    json hold = look(violation, {key});
-    if (!hold.is_object()) hold = json::object();
-    for (const char* end : {"granted_ns", "release_sent_ns"}) {
-      hold[end] = real_of(look(hold, {end})) - origin_ns;
-    }
-    holds.push_back(std::move(hold));
-  }
-  const double at_s = real_of(look(violation, {"second", "granted_ns"})) / 1e9;
-  return {{"key", shown(look(violation, {"key"}))},
+json example(stored::violation v) {
+  const double at_s = v.second.granted_ns / 1e9;
+  v.count_from(v.first.granted_ns);
+  return {{"key", std::to_string(v.key)},
           {"when", at_s < 0 ? "warm-up" : fmt::format("{:.3f} s", at_s)},
-          {"overlap_ns", look(violation, {"overlap_ns"})},
-          {"certain", is_true(look(violation, {"certain"}))},
-          {"holds", std::move(holds)}};
+          {"overlap_ns", v.overlap_ns},
+          {"certain", v.certain},
+          {"holds", stored::encode(std::vector{v.first, v.second})}};
 }
 
-void add_safety(const subject& s, json& data) {
-  const json& holders = s.at({"safety", "holders_allowed"});  // 1.1
-  if (holders.is_number() && holders != 1) data["holders_allowed"] = holders;
-  const json& examples = s.at({"safety", "examples"});
+void add_safety(const stored::safety_section& safety, json& data) {
+  if (safety.holders_allowed > 1) data["holders_allowed"] = *safety.holders_allowed;
   data["examples"] = json::array();
-  for (std::size_t i = 0; examples.is_array() && i < examples.size() && i < most_examples; ++i) {
-    data["examples"].push_back(example(examples[i]));
-  }
+  for (std::size_t i = 0; i < std::min(safety.examples.size(), most_examples); ++i)
+    data["examples"].push_back(example(safety.examples[i]));
 }
 
 void add_charts(const subject& s, chart_sheet& sheet, json& data) {
   data["percentiles"] = percentile_chart(s, sheet);
   data["ends_early"] = s.not_granted() > 0;
-  data["marks"] = marks_of(s);
-  const std::size_t marks = s.at({"marks"}).size();
-  if (marks > data["marks"].size()) data["more_marks"] = marks - data["marks"].size();
+  const std::vector<stored::mark> marks = marks_of(s);
+  data["marks"] = stored::encode(marks);
+  if (s.run.marks.size() > marks.size()) data["more_marks"] = s.run.marks.size() - marks.size();
   data["rates"] = rate_chart(s, sheet);
   data["heat"] = heat_chart(s, sheet);
   data["outcomes"] = outcome_chart(s, sheet);
@@ -200,15 +177,13 @@ void add_charts(const subject& s, chart_sheet& sheet, json& data) {
 }
 
 json server_counters(const subject& s) {
-  const json& server = s.at({"cost_per_acquire", "server"});
-  const double grants = real_of(s.at({"cost_per_acquire", "grants"}));
+  const double grants = s.run.cost_per_acquire.grants.value_or(0);
   json rows = json::array();
-  if (!server.is_object()) return rows;
-  for (const auto& [name, n] : server.items()) {
-    if (real_of(n) == 0) continue;
-    rows.push_back(
-        numbers_row(name, {with_grouped_numbers(shown(n)),
-                           grants > 0 ? fmt::format("{:.3f}", real_of(n) / grants) : "-"}));
+  for (const auto& [name, n] : s.run.cost_per_acquire.server) {
+    if (n == 0) continue;
+    rows.push_back(numbers_row(
+        name, {with_separators(n),
+               grants > 0 ? fmt::format("{:.3f}", static_cast<double>(n) / grants) : "-"}));
   }
   return rows;
 }
@@ -246,29 +221,28 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"why", fmt::format("{}", fmt::join(reasons, "; "))},
             {"notes", s.notes},
             {"full", full},
-            {"json", s.run.content}};
+            {"json", s.run.content()}};
   // The verdict box shows the progress note.
   std::vector<message> of_figures = r.reasons;
   if (r.partly_checked) std::erase(of_figures, *r.partly_checked);
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
-  if (const auto cause = cluster_cause(s.run.content)) std::erase(of_figures, *cause);
+  if (const auto& cause = s.run.verdict.cause) std::erase(of_figures, *cause);
   data["figure_reasons"] = texts_of(of_figures);
-  data.update(load_data(s.run.content));
-  data.update(wait_data(s.run.content));
+  data.update(load_data(s.run));
+  data.update(wait_data(s.run));
   add_verdict(s, data);
   add_figures(s, data);
-  add_safety(s, data);
+  add_safety(s.run.safety, data);
   if (!full) return data;
   data["wait_picture"] = wait_picture(s);
   add_charts(s, sheet, data);
   data["counters"] = server_counters(s);
-  data["floor"] = with_separators(shown_number(s.at({"harness", "floor", "cycles_per_s"}), 0));
+  data["floor"] = with_separators(shown_number(s.run.harness.floor.cycles_per_s, 0));
   data["harness_times"] = {{"bound", false}};
-  data["facts"] = json::array();
-  add_facts("", s.at({"run"}), data["facts"]);
-  add_facts("", s.at({"provenance"}), data["facts"]);
-  const json& job = s.at({"provenance", "job"});
-  if (job.is_string()) data["job"] = job;
+  json& facts = data["facts"] = json::array();
+  for (const char* section : {"run", "provenance"})
+    add_facts("", s.run.content().at(section), facts);
+  data["job"] = s.run.provenance.job;
   return data;
 }
 

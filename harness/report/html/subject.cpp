@@ -37,10 +37,10 @@ std::vector<double> even_edges(double window_s, std::size_t stretches) {
 }
 
 // Response or service of all attempts: from the log, else the few quantiles of run.json.
-curve acquire_curve(const subject& s, const char* which, const char* name,
+curve acquire_curve(const subject& s, const stored::latencies& all, const char* name,
                     const stats::histogram& granted) {
   const bool bound = s.in_table.bound && s.in_table.affected.includes_quantile(0.5);
-  curve summary = curve_of_summary(name, s.at({"quantiles", which, "quantiles"}), bound);
+  curve summary = curve_of_summary(name, all.quantiles, bound);
   if (granted.empty()) return summary;
   curve whole = curve_of(name, {granted, s.not_granted()}, bound);
   // The log has no times of failed attempts.
@@ -52,8 +52,8 @@ curve acquire_curve(const subject& s, const char* which, const char* name,
 
 // The histograms are large and end here: a page may have hundreds of runs.
 void keep(latency found, subject& s) {
-  s.response = acquire_curve(s, "response", "latency", found.response);
-  s.service = acquire_curve(s, "service", "service time", found.service);
+  s.response = acquire_curve(s, s.run.quantiles.response, "latency", found.response);
+  s.service = acquire_curve(s, s.run.quantiles.service, "service time", found.service);
   s.timer_lag = curve_of("load generator timer lag", {found.timer_lag}, false);
   s.moments = std::move(found.moments);
 }
@@ -66,7 +66,7 @@ void read_timeline_of(const fs::path& folder, std::size_t stretches, subject& s)
     s.notes.push_back("timeline.jsonl is missing, so TPS over time is not shown.");
   if (!damage.empty()) s.notes.push_back(fmt::format("timeline.jsonl is damaged: {}.", damage));
   s.edges_s = edges_of(s.stretches);
-  if (s.edges_s.empty()) s.edges_s = even_edges(real_of(s.at({"run", "window_s"})), stretches);
+  if (s.edges_s.empty()) s.edges_s = even_edges(s.run.run.window_s, stretches);
 }
 
 void read_latency_of(const fs::path& folder, subject& s) {
@@ -161,7 +161,7 @@ std::vector<std::string> names_of(const subject& s, const all_namesakes& all) {
 
 std::int64_t subject::not_granted() const {
   if (in_table.samples() > 0) {
-    return static_cast<std::int64_t>(count_of(at({"quantiles", "response", "not_granted"})));
+    return static_cast<std::int64_t>(run.quantiles.response.not_granted);
   }
   std::uint64_t sum = 0;
   for (const stretch& s : stretches) sum += s.not_granted();

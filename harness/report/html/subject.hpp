@@ -23,10 +23,6 @@ struct subject {
   curve response, service, timer_lag;
   std::vector<std::string> notes;  // missing or damaged files: sentences
 
-  const json& at(std::initializer_list<const char*> path) const { return look(run.content, path); }
-  std::string time(const json& value, double q) const {
-    return shown_time(value, in_table.bound && in_table.affected.includes_quantile(q));
-  }
   // Attempts without the lock; of a killed run, as far as it had written.
   std::int64_t not_granted() const;
 };

@@ -109,17 +109,5 @@ TEST(data, are_rounded) {
   EXPECT_EQ(rounded(0).dump(), "0");
 }
 
-// A missing value, or a path through a non-object, is null.
-TEST(look, finds_null_for_what_is_missing) {
-  const json content = {{"a", {{"b", 5}}}};
-  EXPECT_EQ(look(content, {"a", "b"}), 5);
-  EXPECT_TRUE(look(content, {"a", "c"}).is_null());
-  EXPECT_TRUE(look(content, {"a", "b", "c"}).is_null());
-  EXPECT_EQ(shown_time(json()), "-");
-  EXPECT_EQ(shown_time(json("> 5000")), "> 5.0 us");
-  EXPECT_EQ(shown_time(json(5000), true), "<= 5.0 us");
-  EXPECT_EQ(shown_share(json("x")), "-");
-}
-
 }  // namespace
 }  // namespace lockmark::report::html

@@ -10,26 +10,22 @@
 namespace lockmark::report {
 namespace {
 
-auto properties_of(const recorded_run& run) {
-  const json& p = run.content.at("provenance");
-  decltype(test_case::properties) all{{"run", run.name}};
-  const auto add = [&all](const std::string& name, const json& value) {
-    if (!value.is_null()) all.emplace_back(name, shown(value, ""));
+void add_properties(const recorded_run& run, test_case& to) {
+  const auto add = [&to](const std::string& name, const json& value) {
+    if (!value.is_null()) to.properties.emplace_back(name, shown(value));
   };
-  for (const char* name : {"target", "workload", "seed", "started_utc"}) {
-    add(name, run.content.at("run").at(name));
-  }
+  add("run", run.name);
+  const json& about = run.content().at("run");
+  for (const char* name : {"target", "workload", "seed", "started_utc"})
+    add(name, stored::member_of(about, name));
+  const json& build = run.content().at("provenance");
   for (const char* name :
-       {"lockmark_version", "git_revision", "git_dirty", "compiler", "build_type"}) {
-    add(name, p.at(name));
-  }
-  for (const auto& [name, value] : p.at("host").items()) add("host." + name, value);
-  for (const char* group : {"server", "lock_options"}) {
-    if (!p.at(group).is_object()) continue;
-    const std::string before = std::string_view(group) == "server" ? "" : "options.";
-    for (const auto& [name, value] : p.at(group).items()) add(before + name, value);
-  }
-  return all;
+       {"lockmark_version", "git_revision", "git_dirty", "compiler", "build_type"})
+    add(name, stored::member_of(build, name));
+  for (const auto& [name, value] : stored::member_of(build, "host").items())
+    add("host." + name, value);
+  for (const auto& [name, value] : run.provenance.server) add(name, value);
+  for (const auto& [name, value] : run.provenance.lock_options) add("options." + name, value);
 }
 
 // Empty if the verdict's own reason says enough.
@@ -46,12 +42,9 @@ test_case test_case_of(const recorded_run& run) {
   test_case c;
   c.scenario = r.scenario;
   c.name = fmt::format("{} on {}", name_with_options(r), r.topology);
-  from_content(run, [&](const json& content) {
-    const json& about = content.at("run");
-    c.seconds = real_of(about.at("window_s")) + real_of(about.at("warmup_s"));
-    c.started_utc = shown(about.at("started_utc"), "");
-    c.properties = properties_of(run);
-  });
+  c.seconds = run.run.window_s + run.run.warmup_s;
+  c.started_utc = run.run.started_utc;
+  add_properties(run, c);
   const verdicts::verdict v = r.verdict();
   set_result(c, v, message_of_run(run, r, v));
   if (r.progress_note) c.properties.emplace_back("progress", r.progress);

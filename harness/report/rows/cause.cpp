@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
+
 namespace lockmark::report {
 namespace {
-
-using json = nlohmann::ordered_json;
 
 // Seconds since the measurement began.
 struct stretch {
@@ -19,82 +19,39 @@ bool meet(const stretch& a, const stretch& b) {
   return a.from_s <= b.to_s && b.from_s <= a.to_s;
 }
 
-stretch overlap_of(const json& example) {
-  const json &first = example.at("first"), &second = example.at("second");
-  const auto seconds = [](const json& ns) { return ns.get<double>() / 1e9; };
-  const double from_s = std::max(seconds(first.at("granted_ns")), seconds(second.at("granted_ns")));
-  const double to_s =
-      std::min(seconds(first.at("release_sent_ns")), seconds(second.at("release_sent_ns")));
+stretch overlap_of(const stored::violation& v) {
+  const double from_s = std::max(v.first.granted_ns, v.second.granted_ns) / 1e9;
+  const double to_s = std::min(v.first.release_sent_ns, v.second.release_sent_ns) / 1e9;
   return {from_s, std::max(from_s, to_s)};
-}
-
-std::string named(const json& fault) {
-  return fmt::format("({}): {}", fault.at("kind").get<std::string>(),
-                     fault.at("text").get<std::string>());
-}
-
-std::string cause_in(const json& content) {
-  const json& examples = content.at("safety").at("examples");
-  if (examples.empty() || !content.contains("faults")) return "";
-  const json& faults = content.at("faults");
-  if (faults.empty()) return "No faults were injected";
-  stretch overlap = overlap_of(examples.front());
-  for (const json& example : examples) {
-    const stretch other = overlap_of(example);
-    if (other.from_s < overlap.from_s) overlap = other;
-  }
-  const json* last = nullptr;
-  for (const json& fault : faults) {
-    const double from_s = fault.at("at_s").get<double>();
-    // The start of a fault is recorded only roughly.
-    const bool came_first = from_s <= overlap.from_s + 0.1;
-    if (came_first && meet({from_s, from_s + fault.at("for_s").get<double>()}, overlap)) {
-      return fmt::format("The first violation occurred at {:.2f} s, during a fault {}",
-                         std::max(0.0, overlap.from_s), named(fault));
-    }
-    if (from_s < overlap.from_s) last = &fault;
-  }
-  if (last == nullptr) return "No fault was injected before the first violation";
-  return fmt::format("The first violation occurred {:.2f} s after the start of the last fault {}",
-                     overlap.from_s - last->at("at_s").get<double>(), named(*last));
-}
-
-std::optional<message> message_at(const json& parent, const char* path) {
-  try {
-    const json::json_pointer pointer(path);
-    if (!parent.contains(pointer) || parent.at(pointer).is_null()) return std::nullopt;
-    const json& m = parent.at(pointer);
-    return message{m.at("id").get<std::string>(), m.at("values").get<std::vector<std::string>>()};
-  } catch (const json::exception&) {
-    return std::nullopt;
-  }
 }
 
 }  // namespace
 
-std::optional<message> cluster_cause(const json& content) {
-  return message_at(content, "/verdict/cause");
-}
-
-std::vector<message> cluster_messages(const json& content) {
-  std::vector<message> all;
-  if (const json::json_pointer events("/cluster/events"); content.contains(events)) {
-    for (const json& event : content.at(events)) {
-      const std::optional<message> m = message_at(event, "/message");
-      if (m && std::ranges::count(all, *m) == 0) all.push_back(*m);
+std::string fault_at_violation(const stored::run_record& run) {
+  if (run.safety.examples.empty() || run.earlier.lacks_faults) return "";
+  if (run.faults.empty()) return "No faults were injected";
+  const auto start = [](const stored::violation& v) { return overlap_of(v).from_s; };
+  const stretch overlap = overlap_of(std::ranges::min(run.safety.examples, {}, start));
+  const stored::fault* last = nullptr;
+  for (const stored::fault& f : run.faults) {
+    // The start of a fault is recorded only roughly.
+    if (f.at_s <= overlap.from_s + 0.1 && meet({f.at_s, f.at_s + f.for_s}, overlap)) {
+      return fmt::format("The first violation occurred at {:.2f} s, during a fault ({}): {}",
+                         std::max(0.0, overlap.from_s), f.kind, f.text);
     }
+    if (f.at_s < overlap.from_s) last = &f;
   }
-  if (auto cause = cluster_cause(content)) all.push_back(std::move(*cause));
-  return all;
+  if (last == nullptr) return "No fault was injected before the first violation";
+  return fmt::format(
+      "The first violation occurred {:.2f} s after the start of the last fault ({}): {}",
+      overlap.from_s - last->at_s, last->kind, last->text);
 }
 
-// A page shows what is left of a damaged run, and whatever else it lacks.
-std::string fault_at_violation(const json& content) {
-  try {
-    return cause_in(content);
-  } catch (const json::exception&) {
-    return "";
-  }
+std::vector<message> cluster_messages(const stored::run_record& run) {
+  std::vector<message> all;
+  if (run.cluster) all = distinct(run.cluster->events, &stored::finding::message);
+  if (run.verdict.cause) all.push_back(*run.verdict.cause);
+  return all;
 }
 
 }  // namespace lockmark::report

@@ -22,7 +22,7 @@ std::string said(const std::vector<json>& examples, const std::vector<json>& fau
   json content;
   content["safety"]["examples"] = examples;
   content["faults"] = faults;
-  return fault_at_violation(content);
+  return fault_at_violation(stored::load_run(content));
 }
 
 TEST(fault_at_violation, is_the_one_that_was_on) {
@@ -53,7 +53,7 @@ TEST(fault_at_violation, of_a_run_without_faults_or_without_violations) {
 }
 
 TEST(fault_at_violation, of_a_damaged_run_is_not_known) {
-  EXPECT_EQ(fault_at_violation(json::object()), "");
+  EXPECT_EQ(fault_at_violation(stored::load_run(json::object())), "");
   json no_end = overlap(2, 3);
   no_end["first"]["release_sent_ns"] = nullptr;
   EXPECT_EQ(said({no_end}, {fault(0.5, 8)}), "");

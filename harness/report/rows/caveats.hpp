@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cmath>
-#include <nlohmann/json.hpp>
 
 #include "harness/base/messages.hpp"
 #include "harness/report/rows/figures.hpp"
@@ -25,13 +24,12 @@ struct affected_metrics {
   double gain(const figure& f) const;
 };
 
-// `content` is a run.json whose verdict is a bound.
-affected_metrics affected_metrics_of(const nlohmann::ordered_json& content);
+// REQUIRES: the run's verdict is a bound.
+affected_metrics affected_metrics_of(const stored::run_record& run);
 
 // The best value that a quiet host could have given. `value` may be that of one operation of the
 // run. Infinite for a percentile among attempts that would have failed there too.
-double best_on_quiet_host(const figure& f, const reading& value,
-                          const nlohmann::ordered_json& content);
+double best_on_quiet_host(const figure& f, const reading& value, const stored::run_record& run);
 
 // Whether a reason in a run's verdict can be why the metric is marked.
 bool can_limit(finding_type reason, const figure& f);

@@ -6,6 +6,7 @@
 
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 
@@ -20,7 +21,7 @@ recorded_run limited_by(const char* reason, double steal = 0, std::int64_t stall
   sample.r.verdict.reasons = {message(reason, {"1", "2"})};
   sample.r.self.steal = steal;
   recorded_run run{"run", run::to_json(sample.r)};
-  run.content["durations"]["hiccup"]["p999_ns"] = stall_ns;
+  edited(run).content["durations"]["hiccup"]["p999_ns"] = stall_ns;
   return run;
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <cmath>
 #include <stdexcept>
 
@@ -19,98 +18,77 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::string_view response_quantiles = "/quantiles/response/quantiles";
-constexpr std::string_view commands_path = "/cost_per_acquire/client_commands_per_grant";
+using saved = const stored::run_record&;
 
-// The value at the pointer; null if a value on the way is null, or a list is too short.
-const json& look_up(const json& content, std::string_view path, bool may_lack) {
-  static const json none;
-  const json* at = &content;
-  while (!path.empty() && !at->is_null()) {
-    path.remove_prefix(1);
-    const std::string_view key = path.substr(0, path.find('/'));
-    path.remove_prefix(key.size());
-    if (at->is_array()) {
-      std::size_t n = 0;
-      std::from_chars(key.data(), key.data() + key.size(), n);
-      at = n < at->size() ? &(*at)[n] : &none;
-    } else if (may_lack && !at->contains(key)) {
-      return none;
-    } else {
-      at = &at->at(std::string(key));
-    }
-  }
-  return *at;
+template <class Number>
+reading of(const std::optional<Number>& value) {
+  return value ? reading{static_cast<double>(*value)} : reading{};
 }
 
-reading read_quantile(const figure& f, const json& list) {
-  for (const json& entry : list) {
-    if (entry.at("q").get<double>() != f.q) continue;
-    if (!entry.at("supported").get<bool>()) return {.too_few = whole_number(entry.at("n"))};
-    const auto time = time_of(entry.at("value_ns"));
-    if (!time) return {};
-    return {static_cast<double>(time->ns), time->censored, {}, entry.value("refused", false)};
-  }
-  return {};
+reading of(const stored::time& time) {
+  return time ? reading{static_cast<double>(time->ns), time->censored} : reading{};
+}
+
+const stored::latencies& responses(saved r) {
+  return r.quantiles.response;
+}
+
+const stored::latencies& operations(saved r) {
+  return r.writes.operation;
+}
+
+const stored::latencies& worst_responses(saved r) {
+  return r.fairness.worst_response;
 }
 
 // Commands of all clients: grants times the cost of each.
-reading commands_per_second(const json& content) {
-  const reading tps = read_figure(known_figure("tps"), content);
-  const reading each = read_figure(known_figure("commands"), content);
-  if (!tps.value || !each.value) return {};
-  return {*tps.value * *each.value};
+reading commands_per_second(saved r) {
+  const stored::number& each = r.cost_per_acquire.client_commands_per_grant;
+  return r.tps && each ? reading{*r.tps * *each} : reading{};
 }
 
-reading error_rate(const json& content) {
-  const call_counts calls = calls_of(content);
+reading error_rate(saved r) {
+  const call_counts calls = calls_of(r);
   if (calls.all == 0) return {};
   return {static_cast<double>(calls.failed) / static_cast<double>(calls.all)};
 }
 
 // Attempts that never left the backlog belong to no client. Whichever clients they were meant for,
 // the worst one did no better than all of them together.
-reading worst_success(const json& content) {
-  const json& worst = look_up(content, "/fairness/worst_success/rate", true);
-  if (worst.is_null()) return {};
-  const double all = read_figure(known_figure("success_rate"), content).value.value_or(1);
-  return {std::min(worst.get<double>(), all)};
+reading worst_success(saved r) {
+  const stored::number& worst = r.fairness.worst_success.rate;
+  return worst ? reading{std::min(*worst, r.success_rate.value_or(1))} : reading{};
 }
 
-// The slowest recovery from a fault, or before format 1.21 the first. Without a further grant, it
-// is longer than the run saw. For a standby job, it is the slowest takeover.
-reading recovery(const json& content) {
-  if (look_up(content, "/standby", true).is_object()) {
-    const auto takeover = time_of(content.at("standby").at("takeover_ns"));
-    return takeover ? reading{static_cast<double>(takeover->ns), takeover->censored} : reading{};
+reading overlaps_among_others(saved r) {
+  if (r.faults.empty()) return {};
+  return {static_cast<double>(r.faults.front().violations_among_others)};
+}
+
+// The slowest recovery from a fault, or the first if the run does not say how long keys were
+// blocked. Without a further grant, it is longer than the run saw. For a standby job, it is the
+// slowest takeover.
+reading recovery(saved r) {
+  if (r.standby) return of(r.standby->takeover_ns);
+  if (r.faults.empty()) return {};
+  if (const stored::fault& first = r.faults.front(); !first.blocked_ns) {
+    return first.recovery_ns ? recovery_of(first)
+                             : reading{1e9 * (r.run.window_s - first.at_s), true};
   }
-  if (!content.contains("faults") || content.at("faults").empty()) return {};
-  const json& faults = content.at("faults");
-  if (const json& first = faults.front(); !first.contains("blocked_ns")) {
-    if (!first.at("recovery_ns").is_null()) return recovery_of(first);
-    const double window_s = content.at("run").at("window_s");
-    return {1e9 * (window_s - first.at("at_s").get<double>()), true};
-  }
-  const auto rank = [](const json& f) {
-    return std::pair(f.at("harmless") == false, recovery_of(f).value);
+  const auto rank = [](const auto& f) { return std::pair(!f.harmless, recovery_of(f).value); };
+  const stored::fault& worst = *std::ranges::max_element(r.faults, {}, rank);
+  const auto is_open = [&](const auto& f) {
+    return f.harmless == worst.harmless && !f.recovery_ns;
   };
-  const json& worst = *std::ranges::max_element(faults, {}, rank);
-  const auto is_open = [&worst](const json& f) {
-    return f.at("harmless") == worst.at("harmless") && recovery_of(f).censored;
-  };
-  if (std::ranges::none_of(faults, is_open)) return recovery_of(worst);
-  double blocked_ns = 0;
-  for (const json& f : faults) blocked_ns = std::max(blocked_ns, f.value("blocked_ns", 0.0));
-  return {blocked_ns, true};
+  if (std::ranges::none_of(r.faults, is_open)) return recovery_of(worst);
+  return {std::ranges::max(r.faults, {}, &stored::fault::blocked_ns).blocked_ns, true};
 }
 
 // A server may break a deadlock before the checker sees its cycle.
-reading deadlock_count(const json& content) {
-  if (!content.contains("deadlocks")) return {};
-  const json& found = content.at("deadlocks");
-  if (found.is_null()) return {0};
-  return {static_cast<double>(
-      std::max(whole_count(found.at("cycles")), whole_count(found.at("aborted_attempts"))))};
+reading deadlock_count(saved r) {
+  if (r.earlier.lacks_deadlocks) return {};
+  if (!r.deadlocks) return {0};
+  return {static_cast<double>(std::max(r.deadlocks->cycles, r.deadlocks->aborted_attempts))};
 }
 
 constexpr std::array registry{
@@ -118,7 +96,7 @@ constexpr std::array registry{
            .words = "success rate",
            .in = unit::share,
            .is = better::more,
-           .path = "/success_rate",
+           .read = [](saved r) { return of(r.success_rate); },
            .column = {"success rate", "获取成功率", "success", 6},
            .csv = "success_rate",
            .json = "/success_rate",
@@ -127,7 +105,7 @@ constexpr std::array registry{
            .words = "grants per second",
            .in = unit::rate,
            .is = better::more,
-           .path = "/tps",
+           .read = [](saved r) { return of(r.tps); },
            .column = {"TPS", "TPS", "", always_shown},
            .csv = "tps",
            .json = "/tps",
@@ -140,7 +118,7 @@ constexpr std::array registry{
     figure{.name = "samples",
            .words = "attempts",
            .in = unit::count,
-           .path = "/samples",
+           .read = [](saved r) { return reading{static_cast<double>(r.samples)}; },
            .column = {"samples", "样本数", "", 3},
            .csv = "samples",
            .json = "/samples"},
@@ -148,8 +126,9 @@ constexpr std::array registry{
            .words = "p50 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
+           .from = source::response,
            .q = 0.5,
+           .series = responses,
            .column = {"p50", "p50", "", 10},
            .csv = "p50_ns",
            .json = "/acquire_ns/p50",
@@ -158,22 +137,25 @@ constexpr std::array registry{
            .words = "p90 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
+           .from = source::response,
            .q = 0.9,
+           .series = responses,
            .csv = "p90_ns",
            .json = "/acquire_ns/p90"},
     figure{.name = "p95",
            .words = "p95 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
-           .q = 0.95},
+           .from = source::response,
+           .q = 0.95,
+           .series = responses},
     figure{.name = "p99",
            .words = "p99 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
+           .from = source::response,
            .q = 0.99,
+           .series = responses,
            .column = {"p99", "p99", "", 12},
            .csv = "p99_ns",
            .json = "/acquire_ns/p99",
@@ -182,8 +164,9 @@ constexpr std::array registry{
            .words = "p99.9 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
+           .from = source::response,
            .q = 0.999,
+           .series = responses,
            .column = {"p99.9", "p99.9", "", 4},
            .csv = "p999_ns",
            .json = "/acquire_ns/p999"},
@@ -191,20 +174,23 @@ constexpr std::array registry{
            .words = "p99.99 latency",
            .in = unit::time,
            .is = better::less,
-           .path = response_quantiles,
-           .q = 0.9999},
+           .from = source::response,
+           .q = 0.9999,
+           .series = responses},
     figure{.name = "max",
            .words = "maximum latency",
            .in = unit::time,
            .is = better::less,
-           .path = "/quantiles/response/max_ns",
+           .from = source::response,
+           .read = [](saved r) { return of(r.quantiles.response.max_ns); },
            .csv = "max_ns",
            .json = "/acquire_ns/max"},
     figure{.name = "handoff_p50",
            .words = "p50 hand-off time",
            .in = unit::time,
            .is = better::less,
-           .path = "/handoff/transfer/p50_ns",
+           .from = source::handoff,
+           .read = [](saved r) { return of(r.handoff.transfer.p50_ns); },
            .column = {"hand-off p50", "交接 p50", "hand-off", 9},
            .csv = "handoff_p50_ns",
            .json = "/handoff_ns",
@@ -214,20 +200,21 @@ constexpr std::array registry{
            .words = "p99 hand-off time",
            .in = unit::time,
            .is = better::less,
-           .path = "/handoff/transfer/p99_ns"},
+           .from = source::handoff,
+           .read = [](saved r) { return of(r.handoff.transfer.p99_ns); }},
     figure{.name = "held",
            .words = "share of the time that keys were held",
            .in = unit::share,
-           .path = "/handoff/held_share"},
+           .read = [](saved r) { return of(r.handoff.held_share); }},
     figure{.name = "owner_changes",
            .words = "share of grants that changed the owner",
            .in = unit::share,
-           .path = "/fairness/owner_change_share"},
+           .read = [](saved r) { return of(r.fairness.owner_change_share); }},
     figure{.name = "fairness",
            .words = "Jain's fairness index over short windows",
            .in = unit::number,
            .is = better::more,
-           .path = "/fairness/jain_windowed",
+           .read = [](saved r) { return of(r.fairness.jain_windowed); },
            .column = {"fairness", "公平性", "fair", 11},
            .csv = "fairness",
            .json = "/fairness",
@@ -240,7 +227,7 @@ constexpr std::array registry{
            .words = "lowest success rate of any client",
            .in = unit::share,
            .is = better::more,
-           .computed = worst_success,
+           .read = worst_success,
            .column = {"worst success", "最差客户端成功率", "worst ok", 7},
            .csv = "worst_success",
            .json = "/worst_client/success_rate",
@@ -249,9 +236,8 @@ constexpr std::array registry{
            .words = "highest p99 latency of any client",
            .in = unit::time,
            .is = better::less,
-           .path = "/fairness/worst_response/quantiles",
            .q = 0.99,
-           .younger = true,
+           .series = worst_responses,
            .csv = "worst_p99_ns",
            .json = "/worst_client/p99_ns",
            .tile = {"Worst client p99", "highest p99 of any client"}},
@@ -259,7 +245,7 @@ constexpr std::array registry{
            .words = "commands per grant",
            .in = unit::number,
            .is = better::less,
-           .path = commands_path,
+           .read = [](saved r) { return of(r.cost_per_acquire.client_commands_per_grant); },
            .column = {"commands", "命令数", "", 5},
            .csv = "commands_per_acquire",
            .json = "/commands_per_acquire",
@@ -272,8 +258,7 @@ constexpr std::array registry{
            .words = "server-side commands per grant",
            .in = unit::number,
            .is = better::less,
-           .path = "/cost_per_acquire/server_commands_per_grant",
-           .younger = true,
+           .read = [](saved r) { return of(r.cost_per_acquire.server_commands_per_grant); },
            .column = {"server commands", "服务器命令数", "srv cmds", 4, true},
            .csv = "server_commands_per_acquire",
            .json = "/server_commands_per_acquire",
@@ -282,23 +267,23 @@ constexpr std::array registry{
            .words = "round trips per grant",
            .in = unit::number,
            .is = better::less,
-           .path = "/cost_per_acquire/round_trips_per_grant",
+           .read = [](saved r) { return of(r.cost_per_acquire.round_trips_per_grant); },
            .gate = {"round_trips_per_acquire", 0.05, 7, true}},
     figure{.name = "wakeups",
            .words = "clients woken per grant",
            .in = unit::number,
            .is = better::less,
-           .path = "/cost_per_acquire/wakeups_per_grant"},
+           .read = [](saved r) { return of(r.cost_per_acquire.wakeups_per_grant); }},
     figure{.name = "commands_per_second",
            .words = "commands per second",
            .in = unit::rate,
            .is = better::less,
-           .computed = commands_per_second},
+           .read = commands_per_second},
     figure{.name = "violations",
            .words = "violations",
            .in = unit::count,
            .is = better::less,
-           .path = "/verdict/violations",
+           .read = [](saved r) { return of(r.verdict.violations); },
            .column = {"violations", "违例", "viol.", always_shown},
            .of_verdict = true,
            .csv = "violations",
@@ -307,37 +292,31 @@ constexpr std::array registry{
            .words = "errors",
            .in = unit::count,
            .is = better::less,
-           .path = "/verdict/errors/total",
-           .younger = true},
+           .read = [](saved r) { return of(r.verdict.errors.total); }},
     figure{.name = "error_rate",
            .words = "share of the calls that ended with an error",
            .in = unit::share,
            .is = better::less,
-           .younger = true,
-           .computed = error_rate},
+           .read = error_rate},
     figure{.name = "overlaps_among_others",
            .words = "overlaps that did not involve the paused holder",
            .in = unit::count,
            .is = better::less,
-           .path = "/faults/0/violations_among_others",
-           .younger = true},
+           .read = overlaps_among_others},
     figure{.name = "late_writes_refused",
            .words = "stale writes that fencing would reject",
            .in = unit::count,
-           .path = "/safety/guard/stale_accesses",
-           .younger = true},
+           .read = [](saved r) { return of(r.safety.guard.stale_accesses); }},
     figure{.name = "misjudged_without_order",
            .words = "writes that an unordered token would wrongly accept or reject",
            .in = unit::count,
            .is = better::less,
-           .path = "/safety/guard/misjudged_without_order",
-           .younger = true},
+           .read = [](saved r) { return of(r.safety.guard.misjudged_without_order); }},
     figure{.name = "recovery",
            .words = "time until the blocked keys are granted again",
            .in = unit::time,
            .is = better::less,
-           .younger = true,
-           .computed = recovery,
+           .read = recovery,
            .column = {"recovery", "恢复时间", "next grant", 8, true},
            .csv = "recovery_ns",
            .json = "/recovery_ns"},
@@ -345,46 +324,43 @@ constexpr std::array registry{
            .words = "longest time without a grant",
            .in = unit::time,
            .is = better::less,
-           .path = "/longest_gap/length_ns",
-           .younger = true},
+           .read = [](saved r) { return of(r.longest_gap.length_ns); }},
     figure{.name = "granted_p50",
            .words = "p50 latency of the granted attempts",
            .in = unit::time,
            .is = better::less,
-           .path = "/quantiles/response/of_grants/p50_ns",
-           .younger = true,
+           .from = source::response,
+           .read = [](saved r) { return of(r.quantiles.response.of_grants.p50_ns); },
            .csv = "granted_p50_ns",
            .json = "/granted_ns/p50"},
     figure{.name = "granted_p99",
            .words = "p99 latency of the granted attempts",
            .in = unit::time,
            .is = better::less,
-           .path = "/quantiles/response/of_grants/p99_ns",
-           .younger = true,
+           .from = source::response,
+           .read = [](saved r) { return of(r.quantiles.response.of_grants.p99_ns); },
            .csv = "granted_p99_ns",
            .json = "/granted_ns/p99"},
     figure{.name = "late_grants",
            .words = "grants after the wait timeout",
            .in = unit::count,
            .is = better::less,
-           .path = "/late_grants/count",
-           .younger = true,
+           .read = [](saved r) { return of(r.late_grants.count); },
            .csv = "late_grants",
            .json = "/late_grants"},
     figure{.name = "data_left",
            .words = "items left on the server per grant",
            .in = unit::number,
            .is = better::less,
-           .path = "/server/items_per_grant",
-           .younger = true,
+           .read = [](saved r) { return of(r.server.items_per_grant); },
            .column = {"data left", "残留数据", "", 4, true}},
     figure{.name = "operation_p50",
            .words = "p50 latency of the whole operation",
            .in = unit::time,
            .is = better::less,
-           .path = "/writes/operation/quantiles",
+           .from = source::writes,
            .q = 0.5,
-           .younger = true,
+           .series = operations,
            .column = {"operation p50", "整个操作 p50", "", 13, true},
            .csv = "operation_p50_ns",
            .json = "/operation_ns/p50"},
@@ -392,9 +368,9 @@ constexpr std::array registry{
            .words = "p99 latency of the whole operation",
            .in = unit::time,
            .is = better::less,
-           .path = "/writes/operation/quantiles",
+           .from = source::writes,
            .q = 0.99,
-           .younger = true,
+           .series = operations,
            .column = {"operation p99", "整个操作 p99", "", 13, true},
            .csv = "operation_p99_ns",
            .json = "/operation_ns/p99"},
@@ -402,8 +378,7 @@ constexpr std::array registry{
            .words = "retries per attempt",
            .in = unit::number,
            .is = better::less,
-           .path = "/writes/retries_per_attempt",
-           .younger = true,
+           .read = [](saved r) { return of(r.writes.retries_per_attempt); },
            .column = {"retries", "重试次数", "", 13, true},
            .csv = "retries",
            .json = "/retries"},
@@ -411,8 +386,7 @@ constexpr std::array registry{
            .words = "lost updates",
            .in = unit::count,
            .is = better::less,
-           .path = "/writes/lost_updates",
-           .younger = true,
+           .read = [](saved r) { return of(r.writes.lost_updates); },
            .column = {"lost updates", "丢失更新", "", always_shown, true},
            .csv = "lost_updates",
            .json = "/lost_updates"},
@@ -420,32 +394,28 @@ constexpr std::array registry{
            .words = "items oversold",
            .in = unit::count,
            .is = better::less,
-           .path = "/writes/oversold",
-           .younger = true,
+           .read = [](saved r) { return of(r.writes.oversold); },
            .column = {"oversold", "超卖", "", always_shown, true},
            .csv = "oversold",
            .json = "/oversold"},
     figure{.name = "sold_out",
            .words = "attempts that found their row sold out",
            .in = unit::count,
-           .path = "/writes/counts/sold_out",
-           .younger = true,
+           .read = [](saved r) { return of(r.writes.counts.sold_out); },
            .csv = "sold_out",
            .json = "/sold_out"},
     figure{.name = "rejected_writes",
            .words = "writes that the row or the server rejected",
            .in = unit::count,
            .is = better::less,
-           .path = "/writes/counts/rejected",
-           .younger = true,
+           .read = [](saved r) { return of(r.writes.counts.rejected); },
            .csv = "rejected_writes",
            .json = "/rejected_writes"},
     figure{.name = "deadlocks",
            .words = "deadlocks",
            .in = unit::count,
            .is = better::less,
-           .younger = true,
-           .computed = deadlock_count,
+           .read = deadlock_count,
            .csv = "deadlocks",
            .json = "/deadlocks"},
 
@@ -461,7 +431,7 @@ std::string folded_name(std::string_view name) {
 
 bool is_also_named(const figure& f, const std::string& folded) {
   const std::string name = folded_name(f.name);
-  if (f.path.starts_with("/quantiles/response/") &&
+  if (f.from == source::response &&
       (folded == name + "latency" || folded == "latency" + name || folded == "acquire" + name)) {
     return true;
   }
@@ -502,30 +472,28 @@ std::string figure_names() {
   return joined(registry, &figure::name);
 }
 
-reading read_figure(const figure& f, const json& content) {
-  if (f.computed != nullptr) return f.computed(content);
-  const json& value = look_up(content, f.path, f.younger);
-  if (f.q > 0) return read_quantile(f, value);
-  if (value.is_null()) return {};
-  if (f.in == unit::count) return {static_cast<double>(whole_count(value))};
-  if (f.in != unit::time) return {value.get<double>()};
-  const auto time = time_of(value);
-  return {static_cast<double>(time->ns), time->censored};
+reading read_figure(const figure& f, const stored::run_record& run) {
+  if (f.read != nullptr) return f.read(run);
+  for (const stored::quantile& entry : f.series(run).quantiles) {
+    if (entry.q != f.q) continue;
+    if (!entry.supported) return {.too_few = entry.n};
+    reading found = of(entry.value_ns);
+    found.refused = found.value && entry.refused;
+    return found;
+  }
+  return {};
 }
 
-call_counts calls_of(const json& content) {
-  const json& errors = look_up(content, "/verdict/errors", true);
-  if (errors.is_null()) return {};
-  const std::uint64_t not_retried = whole_count(errors.at("failed_operations"));
-  const std::uint64_t failed = std::max(not_retried, whole_count(errors.at("total")));
-  return {failed, whole_count(errors.at("operations")) + failed - not_retried};
+call_counts calls_of(const stored::run_record& run) {
+  const stored::errors_section& errors = run.verdict.errors;
+  const std::uint64_t failed = std::max(errors.failed_operations, errors.total.value_or(0));
+  return {failed, errors.operations + failed - errors.failed_operations};
 }
 
-reading recovery_of(const json& fault) {
-  const json& took = fault.at("recovery_ns");
-  if (took.is_null()) return {fault.value("blocked_ns", 0.0), true};
-  const auto ns = static_cast<double>(whole_number(took));
-  return {.value = ns, .is_upper_bound = ns - fault.value("blocked_ns", ns) > check::prompt_ns};
+reading recovery_of(const stored::fault& fault) {
+  if (!fault.recovery_ns) return {fault.blocked_ns.value_or(0), true};
+  const double ns = *fault.recovery_ns;
+  return {.value = ns, .is_upper_bound = ns - fault.blocked_ns.value_or(ns) > check::prompt_ns};
 }
 
 std::string cell_text(const figure& f, const reading& r, bool bound) {

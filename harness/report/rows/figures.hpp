@@ -1,20 +1,24 @@
 // The figures of a run: one row each. Tables, CSV, JSON, the HTML report, the gate, --fail and
 // claims are derived from it.
 //
-// To add a figure: write it to run.json, describe it in run.schema.json, and add its row here.
+// To add a figure: write it to run.json, describe it in run.schema.json, add it to
+// stored::run_record, and add its row here.
 // Its CSV column comes after the released ones, whose order is fixed in table.cpp.
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "harness/stored/run_record.hpp"
+
 namespace lockmark::report {
 
 enum class unit : std::uint8_t { time, rate, share, number, count };
+// The measurement that a metric summarizes. The percentiles of one source are in order.
+enum class source : std::uint8_t { other, response, writes, handoff };
 enum class better : std::uint8_t { more, less, neither };
 
 // A figure of one run. No value: the event did not happen, or it was not counted.
@@ -29,20 +33,18 @@ struct reading {
   bool operator==(const reading&) const = default;
 };
 
-// REQUIRES: an element of `faults` in a run.json.
-reading recovery_of(const nlohmann::ordered_json& fault);
+reading recovery_of(const stored::fault& fault);
 
 struct figure {
   std::string_view name;   // the name in --fail and in claims
   std::string_view words;  // "commands per grant"
   unit in = unit::number;
   better is = better::neither;
-  // Its place in run.json, as a JSON pointer. With `q`: a list of quantiles, and this one of them.
-  std::string_view path{};
+  source from = source::other;
+  // A percentile has `q` and `series`, and any other metric has `read`.
   double q = 0;
-  bool younger = false;  // added after schema version 1.0: not in every run
-  // Instead of a path, for a figure computed from others.
-  reading (*computed)(const nlohmann::ordered_json& content) = nullptr;
+  const stored::latencies& (*series)(const stored::run_record&) = nullptr;
+  reading (*read)(const stored::run_record&) = nullptr;
 
   // Its column in tables for people; no column if `head` is empty.
   struct {
@@ -89,8 +91,7 @@ const figure& known_figure(std::string_view name);
 // "p50, p90, ..."
 std::string figure_names();
 
-// Throws nlohmann::json::exception if run.json is not as lockmark writes it.
-reading read_figure(const figure& f, const nlohmann::ordered_json& content);
+reading read_figure(const figure& f, const stored::run_record& run);
 
 // The calls of a run that ended with an error, and all its calls. Both include those that were
 // retried within their attempt. Zero for a run that has no record of errors.
@@ -98,7 +99,7 @@ struct call_counts {
   std::uint64_t failed = 0;
   std::uint64_t all = 0;
 };
-call_counts calls_of(const nlohmann::ordered_json& content);
+call_counts calls_of(const stored::run_record& run);
 
 // In a table: "1.2 ms", "> 1.0 s", "refused", "-". As a bound, ">= 1,234" and "<= 1.2 ms".
 std::string cell_text(const figure& f, const reading& r, bool bound = false);

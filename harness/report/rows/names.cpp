@@ -8,7 +8,6 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -72,15 +71,14 @@ std::string short_name(const row& r) {
   return path.empty() ? "external client" : path.substr(path.rfind('/') + 1);
 }
 
-std::string options_in(const json& content, const std::string& label) {
+std::string options_in(const stored::run_record& run, const std::string& label) {
   std::vector<std::string> all;
   if (!label.empty()) all.push_back(label);
-  for (const auto& [name, value] : content.at("provenance").at("lock_options").items()) {
+  for (const auto& [name, value] : run.provenance.lock_options) {
     if (!label.empty() && (name == "client" || name == "command")) continue;
-    all.push_back(fmt::format("{}={}", name, value.get<std::string>()));
+    all.push_back(fmt::format("{}={}", name, value));
   }
-  if (const std::string mode = shown(look(content, {"writes", "mode"}), "locked"); mode != "locked")
-    all.push_back(mode);
+  if (run.has_writes() && run.writes.mode != "locked") all.push_back(run.writes.mode);
   return all.empty() ? "" : fmt::format(" [{}]", joined(all));
 }
 
@@ -94,23 +92,22 @@ bool row::is_own_client() const {
   return lock == "exec/lock";
 }
 
-row lock_in(const json& content) {
+row lock_in(const stored::run_record& run) {
   constexpr std::string_view command_scheme = "exec:";
   row r;
-  r.lock = content.at("run").at("lock");
-  r.client_label = shown(look(content, {"provenance", "server", "client.label"}), "");
-  r.implementation =
-      shown(look(content, {"run", "implementation"}), "") + options_in(content, r.client_label);
+  r.lock = run.run.lock;
+  r.client_label = stored::value_named(run.provenance.server, "client.label");
+  r.implementation = run.run.implementation + options_in(run, r.client_label);
   if (!r.is_own_client()) return r;
-  r.client_file = shown(look(content, {"provenance", "lock_options", "client"}), "");
-  r.client_command = shown(look(content, {"provenance", "lock_options", "command"}), "");
-  const std::string target = shown(look(content, {"run", "target"}), "");
+  r.client_file = stored::value_named(run.provenance.lock_options, "client");
+  r.client_command = stored::value_named(run.provenance.lock_options, "command");
+  const std::string& target = run.run.target;
   if (target.starts_with(command_scheme)) r.client_command = target.substr(command_scheme.size());
   return r;
 }
 
 std::string name_of_lock(const recorded_run& run) {
-  return name_of_lock(from_content(run, lock_in));
+  return name_of_lock(lock_in(run));
 }
 
 std::string name_of_lock(const row& r) {

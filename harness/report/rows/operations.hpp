@@ -14,8 +14,8 @@ namespace lockmark::report {
 // Whether a run has this figure for each operation too.
 bool is_kept_by_operation(const figure& f);
 
-// Empty for a job without operations, and for older runs. Throws json's exception.
-std::vector<operation_row> operation_rows(const nlohmann::ordered_json& content);
+// Empty for a job without operations, and for older runs.
+std::vector<operation_row> operation_rows(const stored::run_record& run);
 
 // The run with the figures of one operation in place of its totals. Throws usage_error if it has no
 // such operation.

@@ -38,20 +38,21 @@ json parse(std::string_view text, const std::string& file) {
   return content;
 }
 
-json client_field(const json& content, const char* name) {
-  const auto client = content.find("client");
-  return client != content.end() && client->is_object() ? client->value(name, json()) : json();
+// The library's messages start with a code, such as "[json.exception.type_error.302] ".
+std::string without_code(std::string_view why) {
+  if (why.starts_with("[json.")) why.remove_prefix(why.find(' ') + 1);
+  return terminal_text(why);
 }
 
 }  // namespace
 
-std::string client_fingerprint_in(const json& content) {
-  const json fingerprint = client_field(content, "fingerprint");
-  return fingerprint.is_string() ? terminal_text(fingerprint.get<std::string>()) : "";
-}
-
-bool is_client_fingerprint_partial(const json& content) {
-  return client_field(content, "partial") == true;
+recorded_run::recorded_run(std::string folder_name, json content)
+    : name(std::move(folder_name)), content_(std::make_shared<json>(std::move(content))) {
+  try {
+    static_cast<stored::run_record&>(*this) = stored::load_run(*content_);
+  } catch (const json::exception& e) {
+    refuse_content(*this, e.what());
+  }
 }
 
 json parse_result(std::string_view text, const std::string& file, const char* version_field,
@@ -77,17 +78,22 @@ recorded_run read_run(const fs::path& path) {
 
 recorded_run run_in(std::string_view text, const fs::path& file) {
   json content = parse_result(text, file.string(), "schema_version", "a run.json");
-  return {fs::weakly_canonical(file).parent_path().filename().string(), std::move(content)};
+  recorded_run run(fs::weakly_canonical(file).parent_path().filename().string(),
+                   std::move(content));
+  for (const char* section : {"run", "verdict", "counts", "quantiles", "durations", "handoff",
+                              "fairness", "cost_per_acquire", "safety", "harness", "provenance"}) {
+    if (stored::member_of(run.content(), section).empty())
+      refuse_content(run, fmt::format("{} is missing", section));
+  }
+  return run;
 }
 
 void refuse_result(const std::string& file, std::string_view why) {
-  // The library's messages start with a code, such as "[json.exception.type_error.302] ".
-  if (why.starts_with("[json.")) why.remove_prefix(why.find(' ') + 1);
-  throw usage_error("{}: is damaged: {}", file, terminal_text(why));
+  throw usage_error("{}: is damaged: {}", file, without_code(why));
 }
 
-void refuse_content(const recorded_run& run, const char* why) {
-  throw usage_error("run {}: invalid run.json: {}", run.name, why);
+void refuse_content(const recorded_run& run, std::string_view why) {
+  throw usage_error("run {}: invalid run.json: {}", run.name, without_code(why));
 }
 
 }  // namespace lockmark::report

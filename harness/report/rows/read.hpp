@@ -1,25 +1,31 @@
 // Reads a run's folder.
 #pragma once
 
-#include <concepts>
 #include <filesystem>
-#include <nlohmann/json.hpp>
+#include <memory>
 #include <string>
 #include <string_view>
 
+#include "harness/stored/run_record.hpp"
+
 namespace lockmark::report {
 
-// client.fingerprint and client.partial of a run.json. Empty and false if it has none.
-std::string client_fingerprint_in(const nlohmann::ordered_json& content);
-bool is_client_fingerprint_partial(const nlohmann::ordered_json& content);
+class recorded_run : public stored::run_record {
+ public:
+  recorded_run() = default;
+  // `content` is that of a run.json. Throws usage_error if a field has the wrong type.
+  recorded_run(std::string folder_name, nlohmann::ordered_json content);
 
-struct recorded_run {
-  std::string name;                // of the folder
-  nlohmann::ordered_json content;  // of run.json, schema version 1.x
-  // Identifies the code of an external client. Empty for a built-in lock and in older results.
-  std::string client_fingerprint = client_fingerprint_in(content);
-  // Some code is not covered, so equal fingerprints do not prove that the code was identical.
-  bool client_fingerprint_partial = is_client_fingerprint_partial(content);
+  // The document as it was saved, for templates and copies. Changes to the record do not reach it.
+  const nlohmann::ordered_json& content() const { return *content_; }
+
+  std::string name;  // of the folder
+  // Percentiles that lacked attempts have been replaced by lower bounds.
+  bool has_bounded_percentiles = false;
+
+ private:
+  std::shared_ptr<const nlohmann::ordered_json> content_ =
+      std::make_shared<nlohmann::ordered_json>();
 };
 
 // `path` is a run's folder or its run.json. A killed run can be read; its content says that it is
@@ -37,16 +43,16 @@ nlohmann::ordered_json parse_result(std::string_view text, const std::string& fi
 // Throws usage_error for a saved result with a missing or malformed field.
 [[noreturn]] void refuse_result(const std::string& file, std::string_view why);
 
-[[noreturn]] void refuse_content(const recorded_run& run, const char* why);
-
-// What `read` makes of a run's content. Throws usage_error if it lacks something.
-template <std::invocable<const nlohmann::ordered_json&> Read>
-auto from_content(const recorded_run& run, Read read) {
+// Decodes a part of a saved result. Throws usage_error, which names `file` and the field.
+template <class T>
+T decode_result(const nlohmann::ordered_json& saved, const std::string& file) {
   try {
-    return read(run.content);
+    return stored::decode<T>(saved);
   } catch (const nlohmann::ordered_json::exception& e) {
-    refuse_content(run, e.what());
+    refuse_result(file, e.what());
   }
 }
+
+[[noreturn]] void refuse_content(const recorded_run& run, std::string_view why);
 
 }  // namespace lockmark::report

@@ -8,6 +8,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/rows/row.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/folder.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
@@ -51,7 +52,7 @@ TEST_F(read_test, by_folder_or_file) {
   write(run::sample_run{}.r);
   for (const fs::path& p : {path_, path_ / "", path_ / "run.json"}) {
     EXPECT_EQ(read_run(p).name, path_.filename());
-    EXPECT_EQ(read_run(p).content["run"]["lock"], "redis/lua");
+    EXPECT_EQ(read_run(p).run.lock, "redis/lua");
   }
 }
 
@@ -195,10 +196,10 @@ TEST_F(read_test, later_minor_version) {
 TEST_F(read_test, why_a_key_was_hardly_held) {
   const auto notes = [](double held, double idle, const char* loop = "closed") {
     recorded_run run{"run", run::to_json(run::sample_run{}.r)};
-    run.content["run"]["loop"] = loop;
-    run.content["run"]["keys"] = 1;
-    run.content["handoff"]["held_share"] = held;
-    run.content["handoff"]["idle_while_wanted_share"] = idle;
+    edited(run).content["run"]["loop"] = loop;
+    edited(run).content["run"]["keys"] = 1;
+    edited(run).content["handoff"]["held_share"] = held;
+    edited(run).content["handoff"]["idle_while_wanted_share"] = idle;
     std::string all;
     for (const message& m : row_of(run).reasons) all += m.id + " ";
     return all;

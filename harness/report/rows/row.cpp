@@ -8,222 +8,134 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/operations.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 namespace {
 
-using json = nlohmann::ordered_json;
-using verdicts::saved_message;
-
-std::string text_or_empty(const json& value) {
-  return value.is_null() ? "" : value.get<std::string>();
-}
-
-// Runs before version 1.4 do not say it.
-std::optional<message> why_untested(const json& verdict) {
-  if (!verdict.contains("untested") || verdict.at("untested").is_null()) return std::nullopt;
-  return saved_message(verdict.at("untested"));
-}
-
-// Runs before version 1.5 have an extrapolation only.
-message drift_of(const json& drifting) {
-  if (!drifting.contains("first_p50_ns")) return {"drifting", {}};
-  const auto first = time_of(drifting.at("first_p50_ns"));
-  const auto last = time_of(drifting.at("last_p50_ns"));
+message drift_of(const stored::verdict_section::drift_section& drifting) {
+  const stored::time &first = drifting.first_p50_ns, &last = drifting.last_p50_ns;
   if (!first || !last) return {"drifting", {}};
   return {last->ns < first->ns ? "p50_fell" : "p50_rose", {time_text(first), time_text(last)}};
 }
 
 // The time taken out for the way to a client in a process of its own; with 0 it is not known.
-std::optional<message> pipe_of(const json& durations) {
-  if (!durations.contains("pipe")) return std::nullopt;
-  const json& pipe = durations.at("pipe");
-  if (pipe.at("count") == 0 || pipe.at("mean_ns") == 0) return std::nullopt;
-  const std::string mean = time_text(pipe.at("mean_ns"));
-  if (pipe.at("p99_ns").is_null()) return message{"pipe", {mean}};
-  return message{"pipe_and_p99", {mean, time_text(pipe.at("p99_ns"))}};
+std::optional<message> pipe_of(const stored::distribution& pipe) {
+  if (pipe.mean_ns.value_or(0) == 0) return std::nullopt;
+  if (!pipe.p99_ns) return message{"pipe", {ns_text(pipe.mean_ns)}};
+  return message{"pipe_and_p99", {ns_text(pipe.mean_ns), ns_text(pipe.p99_ns)}};
 }
 
 // Below this share of the time, clients that share a key hardly contend for it.
 constexpr double mostly_held = 0.7;
 
 // Why a key that several clients want was not held most of the time.
-std::optional<message> contention_of(const json& content) {
-  const json& run = content.at("run");
-  const json& handoff = content.at("handoff");
-  const json& held = handoff.at("held_share");
-  const json& idle = handoff.at("idle_while_wanted_share");
-  const bool one_client = run.at("instances") == 1 && run.at("clients_per_instance") == 1;
-  if (run.at("loop") != "closed" || run.at("keys") != 1 || one_client) return std::nullopt;
-  if (content.value("standby", json()).is_object()) return std::nullopt;
-  if (!held.is_number() || !idle.is_number() || held > mostly_held) return std::nullopt;
-  const bool by_handoffs = idle > (1 - held.get<double>()) / 2;
-  return message{by_handoffs ? "held_less_by_handoffs" : "held_less_by_demand",
-                 {share_text(held), share_text(idle)}};
+std::optional<message> contention_of(const stored::run_record& s) {
+  const stored::number &held = s.handoff.held_share, &idle = s.handoff.idle_while_wanted_share;
+  if (!s.run.is_closed_loop() || s.run.keys != 1 || s.run.clients() == 1 || s.standby)
+    return std::nullopt;
+  if (!held || !idle || *held > mostly_held) return std::nullopt;
+  return message{*idle > (1 - *held) / 2 ? "held_less_by_handoffs" : "held_less_by_demand",
+                 {share_text(*held), share_text(*idle)}};
 }
 
-std::vector<message> reasons_of(const json& content) {
-  const json& run = content.at("run");
-  const json& verdict = content.at("verdict");
-  std::vector<message> reasons = verdicts::saved_reasons(content);
-  if (!run.at("complete").get<bool>()) {
-    const std::string why = headline_of(text_or_empty(run.at("why")));
-    const message first =
-        why.empty() ? message{"incomplete", {}} : message{"incomplete_because", {why}};
-    reasons.insert(reasons.begin(), first);
+std::vector<message> reasons_of(const stored::run_record& s) {
+  std::vector<message> reasons = s.verdict.messages;
+  if (!s.run.complete) {
+    const std::string why = headline_of(s.run.why);
+    reasons.insert(reasons.begin(),
+                   why.empty() ? message{"incomplete", {}} : message{"incomplete_because", {why}});
   }
-  for (message& m : cluster_messages(content)) reasons.push_back(std::move(m));
-  const json& drifting = verdict.at("drifting");
-  if (drifting.at("drifts") == true) reasons.push_back(drift_of(drifting));
-  // Added after the first version of the schema.
-  const json& fairness = content.at("fairness");
-  if (fairness.contains("starvation")) {
-    for (const json& m : fairness.at("starvation")) reasons.push_back(saved_message(m));
-  }
-  // Before version 1.20, the latency of an optimistic lock lasted until its commit.
-  if (run.value("workload", json()) == "commit" && !content.contains("late_grants")) {
-    reasons.push_back({"latency_includes_hold", {}});
-  }
-  if (auto contention = contention_of(content)) reasons.push_back(std::move(*contention));
-  const json& durations = content.at("durations");
-  if (auto pipe = pipe_of(durations)) reasons.push_back(std::move(*pipe));
+  for (message& m : cluster_messages(s)) reasons.push_back(std::move(m));
+  if (s.verdict.drifting.drifts) reasons.push_back(drift_of(s.verdict.drifting));
+  for (const message& m : s.fairness.starvation) reasons.push_back(m);
+  if (s.earlier.latency_includes_hold) reasons.push_back({"latency_includes_hold", {}});
+  if (auto contention = contention_of(s)) reasons.push_back(std::move(*contention));
+  if (auto pipe = pipe_of(s.durations.pipe)) reasons.push_back(std::move(*pipe));
   return reasons;
 }
 
 // A longer network makes another row of the same lock.
-std::string topology_of(const json& run) {
-  const std::string name = run.at("topology");
-  const auto rtt_ns = run.value("rtt_ns", std::int64_t{0});
-  const auto jitter_ns = run.value("rtt_jitter_ns", std::int64_t{0});
-  if (jitter_ns > 0) {
-    return fmt::format("{} +{} to {}", name, duration_text(rtt_ns),
-                       duration_text(rtt_ns + jitter_ns));
+std::string topology_of(const stored::run_section& run) {
+  if (run.rtt_jitter_ns > 0) {
+    return fmt::format(
+        "{} +{} to {}", run.topology, duration_text(run.rtt_ns),
+        ns_text(static_cast<double>(run.rtt_ns) + static_cast<double>(run.rtt_jitter_ns)));
   }
-  return rtt_ns == 0 ? name : fmt::format("{} +{}", name, duration_text(rtt_ns));
+  return run.rtt_ns == 0 ? run.topology : run.topology + " +" + duration_text(run.rtt_ns);
 }
 
 // Of the run's server, or of each of several. If the job writes, that of its rows.
-std::string durability_of(const json& content) {
+std::string durability_of(const stored::run_record& s) {
   std::vector<std::string> all;
-  const json& of_rows = look(content, {"writes", "server"});
-  const json& facts = of_rows.is_null() ? content.at("provenance").at("server") : of_rows;
-  for (const auto& [name, value] : facts.items()) {
-    if (!name.starts_with("server.") || !name.ends_with(".durability")) continue;
-    const std::string its = value;
-    if (std::ranges::find(all, its) == all.end()) all.push_back(its);
+  for (const auto& [name, value] : s.has_writes() ? s.writes.server : s.provenance.server) {
+    if (name.starts_with("server.") && name.ends_with(".durability")) all.push_back(value);
   }
-  return joined(all, {}, " / ");
+  return joined(distinct(all), {}, " / ");
 }
 
-// Runs before version 1.12 have neither verdict.
-void read_progress_and_errors(const json& verdict, row& r) {
-  if (const json errors = verdict.value("errors", json());
-      !errors.is_null() && !errors.at("texts").empty()) {
-    r.errors = whole_count(errors.at("total"));
-    r.top_error = errors.at("texts").at(0).at("text");
-    r.top_error_count = whole_count(errors.at("texts").at(0).at("count"));
-    r.unexpected_errors = errors.at("unexpected");
+void read_progress_and_errors(const stored::verdict_section& verdict, row& r) {
+  if (const stored::errors_section& errors = verdict.errors; !errors.texts.empty()) {
+    r.errors = errors.total.value_or(0);
+    r.top_error = errors.texts.front().text;
+    r.top_error_count = errors.texts.front().count;
+    r.unexpected_errors = errors.unexpected;
     // Many errors are among the verdict's own reasons.
-    if (r.unexpected_errors && errors.at("many") == false) {
-      r.reasons.push_back(saved_message(errors.at("message")));
-    }
+    if (errors.unexpected && !errors.many) r.reasons.push_back(errors.message);
   }
-  const json progress = verdict.value("progress", json());
-  if (progress.is_null()) return;
-  r.progress = progress.at("state");
-  if (progress.at("keys").empty()) return;
+  r.progress = verdict.progress.state;
+  if (verdict.progress.keys.empty()) return;
   // A blocked key is idle for another reason than slow hand-offs or low demand.
   erase_findings(r.reasons, finding_type::idle_key);
-  r.progress_note = saved_message(progress.at("keys").at(0).at("message"));
+  r.progress_note = verdict.progress.keys.front().message;
   r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
 }
 
-utilization utilization_of(const json& content) {
+utilization utilization_of(const stored::run_record& s) {
   constexpr double queuing_threads = 0.5;
-  const auto share = [&content](const char* name) {
-    return real_of(look(content, {"verdict", "bottleneck", name}));
-  };
-  const auto own = [&content](const char* name) {
-    return real_of(look(content, {"harness", name}));
-  };
-  const double cores = std::max(1.0, real_of(look(content, {"provenance", "host", "cores"})));
-  return {
-      .server_cpu = share("server_cpu_share"),
-      .server_disk = share("server_fsync_share"),
-      .load_thread = std::max(own("busiest_worker_share"), own("proxies_share")),
-      .scarce_cores = own("run_queue_cores") < queuing_threads ? 0 : own("cpu_cores_used") / cores,
-      .client_queues = share("key_wait_share") + share("pool_wait_share")};
+  const stored::bottleneck_section& shares = s.verdict.bottleneck;
+  const stored::harness_section& own = s.harness;
+  const double cores = std::max(1.0, static_cast<double>(s.provenance.host.cores));
+  return {.server_cpu = shares.server_cpu_share,
+          .server_disk = shares.server_fsync_share,
+          .load_thread = std::max(own.busiest_worker_share, own.proxies_share),
+          .scarce_cores = own.run_queue_cores < queuing_threads ? 0 : own.cpu_cores_used / cores,
+          .client_queues = shares.key_wait_share + shares.pool_wait_share};
 }
 
-void read_writes(const json& writes, row& r) {
-  if (writes.is_null()) return;
-  r.write_mode = writes.at("mode");
-  r.is_control = writes.at("control");
-  if (const json& why = look(writes, {"protection"}); why.is_object())
-    r.protection = verdicts::saved_message(why);
-  const std::string target = writes.at("target");
-  const std::string version = writes.at("server").value("server.version", "");
-  r.database = writes.at("server").value("server.flavour", target.substr(0, target.find(':'))) +
+void read_writes(const stored::writes_section& writes, row& r) {
+  r.write_mode = writes.mode;
+  r.is_control = writes.control;
+  r.protection = writes.protection;
+  const std::string version = stored::value_named(writes.server, "server.version");
+  const std::string product = stored::value_named(writes.server, "server.flavour");
+  r.database = (product.empty() ? writes.target.substr(0, writes.target.find(':')) : product) +
                " " + version.substr(0, version.find_first_of("- "));
 }
 
-row read_row(const json& content) {
-  const json& run = content.at("run");
-  const json& verdict = content.at("verdict");
-  row r = lock_in(content);
-  r.origin = provenance_of_run(content);
-  r.topology = topology_of(run);
-  r.scenario = text_or_empty(run.at("scenario"));
-  for (std::size_t i = 0; i < r.values.size(); ++i) {
-    r.values[i] = read_figure(figures()[i], content);
-  }
-  r.connections = run.value("connections", "auto");
-  r.clients = whole_count(run.at("instances")) * whole_count(run.at("clients_per_instance"));
+std::uint64_t clients_of(const stored::run_record& s) {
   std::uint64_t most_in_ramp = 0;
-  for (const json& stage : look(content, {"stages"}))
-    most_in_ramp = std::max({most_in_ramp, count_of(look(stage, {"from_clients"})),
-                             count_of(look(stage, {"to_clients"}))});
-  if (most_in_ramp > 0) r.clients = most_in_ramp;
-  r.has_one_client_per_instance = run.at("clients_per_instance") == 1;
-  r.busy = utilization_of(content);
-  read_writes(look(content, {"writes"}), r);
-  r.safety_class = verdict.at("safety_class");
-  r.durability = durability_of(content);
-  r.at_rate = run.at("loop") != "closed";
-  r.complete = run.at("complete");
-  r.valid = r.complete && verdict.at("valid") == true;
-  r.fell_short = !r.complete || verdict.value("incomplete", false);
-  r.only_noise = r.complete && verdict.value("only_noise", false);
-  r.bound = r.valid && !verdict.at("bound").is_null();
-  if (r.bound) r.affected = affected_metrics_of(content);
-  r.reasons = reasons_of(content);
-  read_progress_and_errors(verdict, r);
-  const std::uint64_t tokens = token_findings(content);
-  r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
-  r.untested = why_untested(verdict);
-  r.obligations = verdicts::ledger_of_run(content);
-  if (content.value(json::json_pointer("/late_grants/timeout_ignored"), false)) {
+  for (const stored::stage& stage : s.stages)
+    most_in_ramp =
+        std::max({most_in_ramp, stage.from_clients.value_or(0), stage.to_clients.value_or(0)});
+  return most_in_ramp > 0 ? most_in_ramp : s.run.clients();
+}
+
+void add_footnotes(const stored::run_record& s, row& r) {
+  if (s.late_grants.timeout_ignored) {
     r.reasons.push_back(
-        {"verdict_timeout_ignored", {content.at("late_grants").at("count").dump()}});
+        {"verdict_timeout_ignored", {std::to_string(s.late_grants.count.value_or(0))}});
   }
-  // No column shows lost locks, so they become a footnote.
+  // No column shows lost locks.
   for (const verdicts::obligation& o : r.obligations.all()) {
     if (o.why.is(finding_type::lost_locks)) r.reasons.push_back(o.why);
   }
-  // Runs before version 1.14 always checked every key.
-  if (const json checked = verdict.value("checked", json());
-      !checked.is_null() && checked.at("all") == false) {
-    r.partly_checked = r.reasons.emplace_back(saved_message(checked.at("message")));
-  }
-  if (const json even = verdict.value("even_arrivals", json()); !even.is_null())
-    r.reasons.push_back(saved_message(even));
+  if (r.partly_checked) r.reasons.push_back(*r.partly_checked);
+  if (s.verdict.even_arrivals) r.reasons.push_back(*s.verdict.even_arrivals);
   // If nothing was measured, the figures have that reason already.
   if (r.untested && !r.untested->is(finding_type::untested_without_attempts))
     r.reasons.push_back(*r.untested);
-  return r;
 }
 
 std::size_t place_of(std::string_view name) {
@@ -287,24 +199,44 @@ std::string grants_text(const row& r, std::string_view separator) {
   return parts.empty() ? "too few" : joined(parts, {}, separator);
 }
 
-std::uint64_t token_findings(const json& content) {
-  const auto count = [](const json& section, const char* name) -> std::uint64_t {
-    return section.contains(name) ? whole_count(section.at(name)) : 0;
-  };
-  const json& safety = content.at("safety");
-  const json guard = safety.value("guard", json());
-  if (!safety.contains("certain_violations")) return 0;
+std::uint64_t token_findings(const stored::run_record& run) {
   // As in run::result::violations(); each hold accesses the guarded resource twice.
-  const auto overlaps = std::max(count(safety, "certain_violations"), count(guard, "lost_updates"));
-  const auto stale =
-      std::max(count(safety, "stale_tokens"), (count(guard, "stale_accesses") + 1) / 2);
+  const stored::safety_section& s = run.safety;
+  const auto overlaps = std::max(s.certain_violations, s.guard.lost_updates);
+  const auto stale = std::max(s.stale_tokens, (s.guard.stale_accesses.value_or(0) + 1) / 2);
   return stale - std::min(stale, overlaps);
 }
 
 row row_of(const recorded_run& run) {
-  row r = from_content(run, read_row);
+  const stored::verdict_section& verdict = run.verdict;
+  row r = lock_in(run);
   r.run = run.name;
-  r.operations = from_content(run, operation_rows);
+  r.origin = provenance_of_run(run);
+  r.topology = topology_of(run.run);
+  r.scenario = run.run.scenario;
+  for (std::size_t i = 0; i < r.values.size(); ++i) r.values[i] = read_figure(figures()[i], run);
+  r.operations = operation_rows(run);
+  r.connections = run.run.connections;
+  r.clients = clients_of(run);
+  r.has_one_client_per_instance = run.run.clients_per_instance == 1;
+  r.busy = utilization_of(run);
+  if (run.has_writes()) read_writes(run.writes, r);
+  r.safety_class = verdict.safety_class;
+  r.durability = durability_of(run);
+  r.at_rate = !run.run.is_closed_loop();
+  r.complete = run.run.complete;
+  r.valid = r.complete && verdict.valid == true;
+  r.fell_short = !r.complete || verdict.incomplete;
+  r.only_noise = r.complete && verdict.only_noise;
+  r.bound = r.valid && !verdict.bound.empty();
+  if (r.bound) r.affected = affected_metrics_of(run);
+  r.reasons = reasons_of(run);
+  read_progress_and_errors(verdict, r);
+  r.only_stale_tokens = run.violations() > 0 && run.violations() == token_findings(run);
+  r.untested = verdict.untested;
+  r.partly_checked = verdict.checked.message;
+  r.obligations = verdicts::ledger_of_run(run);
+  add_footnotes(run, r);
   return r;
 }
 

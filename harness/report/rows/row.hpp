@@ -170,10 +170,10 @@ bool has_refused_percentile(const row& r);
 std::string grants_text(const row& r, std::string_view separator = ", ");
 
 // The number of a run's violations that are stale fencing tokens without an overlap of holds.
-std::uint64_t token_findings(const nlohmann::ordered_json& content);
+std::uint64_t token_findings(const stored::run_record& run);
 
-// A row with only the members that identify the lock of a run. Throws json's exception.
-row lock_in(const nlohmann::ordered_json& content);
+// A row with only the members that identify the lock of a run.
+row lock_in(const stored::run_record& run);
 
 // The name for people. The user's own client is named by its label, or else by its file. A shipped
 // client includes the chosen version, as in exec/NAME@3.52.0.
@@ -193,7 +193,6 @@ std::string implementation_summary(const row& r);
 // paths.
 std::vector<row> named(std::vector<row> rows);
 
-// Throws usage_error if run.json is incomplete.
 row row_of(const recorded_run& run);
 
 // Several runs of one thing as one row: medians, with the interval from the lowest to the highest;

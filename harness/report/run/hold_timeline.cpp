@@ -17,53 +17,39 @@ struct client_hold {
 };
 
 struct key_history {
-  std::string key{};
+  std::uint64_t key = 0;
   std::vector<client_hold> holds{};
   std::vector<timeline_span> overlaps{};
 };
 
-// A damaged run may have any value in place of a list.
-json list_at(const json& parent, std::initializer_list<const char*> path) {
-  const json& found = look(parent, path);
-  return found.is_array() ? found : json::array();
-}
-
-key_history history_of_log(const json& log) {
-  key_history history{.key = shown(look(log, {"key"}))};
-  const json clients = list_at(log, {"client"});
-  const json from = list_at(log, {"granted_ns"});
-  const json to = list_at(log, {"release_sent_ns"});
-  for (std::size_t i = 0; i < std::min({clients.size(), from.size(), to.size()}); ++i) {
-    history.holds.push_back({count_of(clients[i]), real_of(from[i]), real_of(to[i])});
+key_history history_of_log(const stored::hold_columns& log) {
+  key_history history{.key = log.key};
+  const std::size_t holds =
+      std::min({log.client.size(), log.granted_ns.size(), log.release_sent_ns.size()});
+  for (std::size_t i = 0; i < holds; ++i) {
+    history.holds.push_back(
+        {log.client[i], log.granted_ns[i].value_or(0), log.release_sent_ns[i].value_or(0)});
   }
-  for (const json& both : list_at(log, {"overlaps"})) {
-    history.overlaps.push_back({real_of(look(both, {"from_ns"})), real_of(look(both, {"to_ns"}))});
-  }
+  for (const auto& both : log.overlaps) history.overlaps.push_back({both.from_ns, both.to_ns});
   return history;
 }
 
-key_history history_of_example(const json& example) {
-  key_history history{.key = shown(look(example, {"key"}))};
-  for (const char* which : {"first", "second"}) {
-    history.holds.push_back({count_of(look(example, {which, "client"})),
-                             real_of(look(example, {which, "granted_ns"})),
-                             real_of(look(example, {which, "release_sent_ns"}))});
-  }
-  const double from_ns = history.holds.back().from_ns;
-  history.overlaps.push_back({from_ns, from_ns + real_of(look(example, {"overlap_ns"}))});
+key_history history_of_example(const stored::violation& v) {
+  key_history history{.key = v.key};
+  for (const auto& h : {v.first, v.second})
+    history.holds.push_back({h.client, h.granted_ns, h.release_sent_ns});
+  const double from_ns = v.second.granted_ns;
+  history.overlaps.push_back({from_ns, from_ns + static_cast<double>(v.overlap_ns)});
   return history;
 }
 
-key_history history_to_draw(const json& content) {
+key_history history_to_draw(const stored::safety_section& safety) {
   key_history history;
-  for (const json& log : list_at(content, {"safety", "holds"})) {
-    if (history.holds.empty() || look(log, {"which"}) == "violation") history = history_of_log(log);
+  for (const stored::hold_columns& log : safety.holds) {
+    if (history.holds.empty() || log.which == "violation") history = history_of_log(log);
   }
-  // Runs before format 1.9 have only examples.
-  for (const json& example : list_at(content, {"safety", "examples"})) {
-    if (history.overlaps.empty() && is_true(look(example, {"certain"}))) {
-      history = history_of_example(example);
-    }
+  for (const stored::violation& example : safety.examples) {
+    if (history.overlaps.empty() && example.certain) history = history_of_example(example);
   }
   std::ranges::stable_sort(history.holds, {}, &client_hold::from_ns);
   return history;
@@ -118,16 +104,16 @@ std::string fault_lane_name(std::string kind) {
 }
 
 // A fault may extend the picture, but only so far that the holds stay readable.
-std::vector<timeline_lane> fault_lanes(const json& content, const key_history& history) {
+std::vector<timeline_lane> fault_lanes(const stored::run_record& run, const key_history& history) {
   const double first_ns = history.holds.front().from_ns;
   const double last_ns = std::ranges::max(history.holds, {}, &client_hold::to_ns).to_ns;
   const double margin_ns = 2 * (last_ns - first_ns);
   std::vector<timeline_lane> lanes;
-  for (const json& fault : list_at(content, {"faults"})) {
-    const double from_ns = 1e9 * real_of(look(fault, {"at_s"}));
-    const double to_ns = from_ns + 1e9 * real_of(look(fault, {"for_s"}));
+  for (const stored::fault& fault : run.faults) {
+    const double from_ns = 1e9 * fault.at_s;
+    const double to_ns = from_ns + 1e9 * fault.for_s;
     if (from_ns > last_ns || to_ns < first_ns - margin_ns) continue;
-    lane_named(fault_lane_name(shown(look(fault, {"kind"}))), lanes)
+    lane_named(fault_lane_name(fault.kind), lanes)
         .spans.push_back(
             {std::max(from_ns, first_ns - margin_ns), std::min(to_ns, last_ns), span_kind::fault});
   }
@@ -136,13 +122,12 @@ std::vector<timeline_lane> fault_lanes(const json& content, const key_history& h
 
 }  // namespace
 
-sheet_timeline hold_timeline(const json& content, std::size_t most_holders) {
-  const key_history history = history_to_draw(content);
+sheet_timeline hold_timeline(const stored::run_record& run, std::size_t most_holders) {
+  const key_history history = history_to_draw(run.safety);
   if (history.holds.empty()) return {};
-  std::vector<timeline_lane> holders =
-      holder_lanes(history, count_of(look(content, {"run", "clients_per_instance"})));
+  std::vector<timeline_lane> holders = holder_lanes(history, run.run.clients_per_instance);
   combine_last_lanes(holders, std::max<std::size_t>(most_holders, 1));
-  sheet_timeline timeline{"", fault_lanes(content, history)};
+  sheet_timeline timeline{"", fault_lanes(run, history)};
   timeline.lanes.insert(timeline.lanes.end(), holders.begin(), holders.end());
   timeline.title = has_span(timeline, span_kind::overlap)
                        ? fmt::format("Holders of key {} around the first violation", history.key)

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "harness/report/sheet/sheet.hpp"
-#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report {
 
@@ -12,7 +11,7 @@ namespace lockmark::report {
 // fault has a lane, followed by the clients in the order of their first hold. If there are more
 // than `most_holders` clients, the last lane combines the rest, and those in the earliest overlaps
 // keep their own. No lane is empty. There are no lanes if the run recorded no holds.
-sheet_timeline hold_timeline(const json& content, std::size_t most_holders);
+sheet_timeline hold_timeline(const stored::run_record& run, std::size_t most_holders);
 
 bool has_span(const sheet_timeline& timeline, span_kind kind);
 

@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/sheet/parts.hpp"
+#include "harness/report/text/formats.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -30,14 +31,14 @@ void overlap_with_next(json& content, std::size_t hold) {
 }
 
 std::string lane_names(const json& content, std::size_t most) {
-  return joined(hold_timeline(content, most).lanes, &timeline_lane::name);
+  return joined(hold_timeline(stored::load_run(content), most).lanes, &timeline_lane::name);
 }
 
 TEST(hold_timeline, has_a_lane_for_each_client_in_order) {
   json content = run_with_holders({5, 0, 5});
   content["run"]["clients_per_instance"] = 4;
   EXPECT_EQ(lane_names(content, 8), "instance 1 client 1, instance 0 client 0");
-  EXPECT_FALSE(has_span(hold_timeline(content, 8), span_kind::overlap));
+  EXPECT_FALSE(has_span(hold_timeline(stored::load_run(content), 8), span_kind::overlap));
 }
 
 TEST(hold_timeline, shows_the_fault_and_the_overlap_on_both_lanes) {
@@ -45,7 +46,7 @@ TEST(hold_timeline, shows_the_fault_and_the_overlap_on_both_lanes) {
   overlap_with_next(content, 0);
   content["faults"] = json::parse(R"([{"kind": "pause_holder", "at_s": 0.5, "for_s": 1},
                                       {"kind": "kill_master", "at_s": 60, "for_s": 1}])");
-  EXPECT_THAT(timeline_text(hold_timeline(content, 8), 40),
+  EXPECT_THAT(timeline_text(hold_timeline(stored::load_run(content), 8), 40),
               testing::StartsWith("holder paused        ~~~~~~~~~~~~\n"
                                   "instance 0     ============XXXXXX\n"
                                   "instance 1                 XXXXXX======\n"));
@@ -63,7 +64,7 @@ TEST(hold_timeline, draws_an_example_of_an_older_run) {
   json content = json::parse(R"({"safety": {"examples": [{"certain": true, "overlap_ns": 4,
       "first": {"client": 1, "granted_ns": -9, "release_sent_ns": 9},
       "second": {"client": 2, "granted_ns": 5, "release_sent_ns": 20}}]}})");
-  EXPECT_TRUE(has_span(hold_timeline(content, 8), span_kind::overlap));
+  EXPECT_TRUE(has_span(hold_timeline(stored::load_run(content), 8), span_kind::overlap));
   content["safety"]["examples"][0]["certain"] = false;
   EXPECT_EQ(lane_names(content, 8), "");
 }

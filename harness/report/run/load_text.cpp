@@ -9,66 +9,55 @@
 #include "harness/report/text/formats.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
-#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 namespace {
 
 constexpr std::size_t hottest_keys_shown = 3;
 
-// Null for a run that is older than the field.
-json optional_field(const json& content, const char* path) {
-  const json::json_pointer at(path);
-  return content.contains(at) ? content.at(at) : json();
+std::string percentile_text(const stored::time& value, bool refused) {
+  return refused ? time_text(time_value{.refused = true}) : time_text(value);
 }
 
-json stage_data(const json& stage, bool writes) {
-  const double at_s = stage.at("at_s");
-  const std::string to = rate_text(stage.at("to_per_s").get<double>());
-  const bool is_ramp = stage.at("from_per_s") != stage.at("to_per_s");
-  json data{
-      {"period",
-       fmt::format("{:.1f} to {:.1f} s", at_s, at_s + stage.at("length_s").get<double>())},
-      {"offered",
-       is_ramp ? fmt::format("{} to {}/s", rate_text(stage.at("from_per_s").get<double>()), to)
-               : to + "/s"},
-      {"granted",
-       stage.at("tps").is_number() ? rate_text(stage.at("tps").get<double>()) + "/s" : "-"},
-      {"success", shown_share(stage.at("success_rate"))},
-      {"p50", shown_percentile(stage.at("response_p50_ns"), look(stage, {"response_p50_refused"}))},
-      {"p99",
-       shown_percentile(stage.at("response_p99_ns"), look(stage, {"response_p99_refused"}))}};
-  if (stage.contains("to_clients")) {
-    const json& from = stage.at("from_clients");
-    data["offered"] = (from == stage.at("to_clients") ? "" : shown(from) + " to ") +
-                      counted(count_of(stage.at("to_clients")), "client");
+std::string offered_text(const stored::stage& s) {
+  if (s.to_clients) {
+    return (s.from_clients == s.to_clients ? ""
+                                           : fmt::format("{} to ", s.from_clients.value_or(0))) +
+           counted(*s.to_clients, "client");
   }
-  std::string note;
-  if (stage.at("dropped") != 0) note = fmt::format("{} dropped", stage.at("dropped").dump());
-  if (stage.at("follows_spike") == true) {
-    const json& recovery = stage.at("recovery_ns");
-    note += note.empty() ? "" : "; ";
-    if (recovery.is_null()) {
-      note += "did not recover from the spike";
-    } else {
-      note += recovery == 0 ? "recovered from the spike at once"
-                            : fmt::format("recovered from the spike after {:.1f} s",
-                                          recovery.get<double>() / 1e9);
-    }
+  return (s.from_per_s == s.to_per_s ? "" : rate_text(s.from_per_s) + " to ") +
+         rate_text(s.to_per_s) + "/s";
+}
+
+std::string stage_note(const stored::stage& s) {
+  std::vector<std::string> notes;
+  if (s.dropped > 0) notes.push_back(fmt::format("{} dropped", s.dropped));
+  if (s.follows_spike) {
+    notes.push_back(!s.recovery_ns       ? "did not recover from the spike"
+                    : s.recovery_ns == 0 ? "recovered from the spike at once"
+                                         : fmt::format("recovered from the spike after {:.1f} s",
+                                                       *s.recovery_ns / 1e9));
   }
-  const bool has_refused = is_true(look(stage, {"response_p50_refused"})) ||
-                           is_true(look(stage, {"response_p99_refused"}));
-  if (const json& p50 = look(stage, {"granted_p50_ns"}); has_refused && !p50.is_null()) {
-    note += fmt::format("{}p50 of the grants {}", note.empty() ? "" : "; ", shown_time(p50));
-  }
-  data["note"] = note;
-  const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
-  data["text"] = with_plain_numbers(
-      fmt::format("{}: {}{}, {} {}, success {}, p50 {}, p99 {}{}{}", part("period"),
-                  stage.contains("to_clients") ? "" : "offered ", part("offered"),
-                  writes ? "committed" : "granted", part("granted"), part("success"), part("p50"),
-                  part("p99"), note.empty() ? "" : "; ", note));
-  return data;
+  if ((s.response_p50_refused || s.response_p99_refused) && s.granted_p50_ns)
+    notes.push_back("p50 of the grants " + time_text(s.granted_p50_ns));
+  return joined(notes, {}, "; ");
+}
+
+json stage_data(const stored::stage& s, bool writes) {
+  const std::string period = fmt::format("{:.1f} to {:.1f} s", s.at_s, s.at_s + s.length_s);
+  const std::string offered = offered_text(s), note = stage_note(s);
+  const std::string granted = s.tps ? rate_text(*s.tps) + "/s" : "-";
+  const std::string success = shown_share(s.success_rate);
+  const std::string p50 = percentile_text(s.response_p50_ns, s.response_p50_refused);
+  const std::string p99 = percentile_text(s.response_p99_ns, s.response_p99_refused);
+  const std::string text =
+      fmt::format("{}: {}{}, {} {}, success {}, p50 {}, p99 {}{}{}", period,
+                  s.to_clients ? "" : "offered ", offered, writes ? "committed" : "granted",
+                  granted, success, p50, p99, note.empty() ? "" : "; ", note);
+  return {{"period", period},   {"offered", offered},
+          {"granted", granted}, {"success", success},
+          {"p50", p50},         {"p99", p99},
+          {"note", note},       {"text", with_plain_numbers(text)}};
 }
 
 json operation_data(const operation_row& o, bool writes) {
@@ -95,99 +84,82 @@ json operation_data(const operation_row& o, bool writes) {
   return data;
 }
 
-json writes_text(const json& writes) {
-  if (!writes.is_object()) return {};
+std::string writes_text(const stored::writes_section& w) {
   std::vector<std::string> parts;
-  for (const auto& [name, n] : writes.at("counts").items()) {
-    if (n == 0 && name != "committed") continue;
-    std::ranges::replace(parts.emplace_back(shown(n) + " " + name), '_', ' ');
-  }
+  stored::for_each_field(w.counts, [&parts](std::string_view name, const auto& n) {
+    if (n == 0 && !parts.empty()) return;
+    std::ranges::replace(parts.emplace_back(fmt::format("{} {}", n.value_or(0), name)), '_', ' ');
+  });
   std::string text = joined(parts);
-  if (const json& lost = writes.at("lost_updates"); !lost.is_null()) {
-    text += fmt::format("; {} of all {} row updates lost", shown(lost),
-                        std::max(count_of(writes.at("stored_updates")),
-                                 count_of(writes.at("acknowledged_updates"))));
+  if (w.lost_updates) {
+    text += fmt::format("; {} of all {} row updates lost", *w.lost_updates,
+                        std::max(w.stored_updates, w.acknowledged_updates));
   }
-  if (const auto late = count_of(writes.at("overwritten_in_doubt")); late > 0)
-    text += fmt::format(", and {} overwritten while commits were in doubt", late);
-  if (!writes.at("oversold").is_null()) text += ", " + shown(writes.at("oversold")) + " oversold";
+  if (w.overwritten_in_doubt > 0)
+    text += fmt::format(", and {} overwritten while commits were in doubt", w.overwritten_in_doubt);
+  if (w.oversold) text += fmt::format(", {} oversold", *w.oversold);
   // The verdict has the causes of all other losses.
-  if (writes.at("control") == true) {
-    for (const json& cause : look(writes, {"causes"}))
-      text += "; cause: " + text_of({"loss_" + shown(cause), {}});
+  if (w.control && w.causes) {
+    for (const std::string& cause : *w.causes) text += "; cause: " + text_of({"loss_" + cause, {}});
   }
-  if (const json& protection = look(writes, {"protection"}); protection.is_object())
-    return text + "; " + text_of(verdicts::saved_message(protection));
-  for (const json& conflict : look(writes, {"conflicts"}))
-    text += fmt::format("; {} x {}", shown(conflict.at("count")), shown(conflict.at("text")));
+  if (w.protection) return text + "; " + text_of(*w.protection);
+  for (const auto& conflict : w.conflicts)
+    text += fmt::format("; {} x {}", conflict.count, conflict.text);
   return text;
 }
 
-json operation_text(const json& content) {
-  if (look(content, {"writes"}).is_null()) return {};
+std::string operation_text(const stored::run_record& run) {
   std::vector<std::string> parts;
   for (const char* name : {"p50", "p99"}) {
     const figure& f = known_figure(fmt::format("operation_{}", name));
-    const bool is_bound =
-        !look(content, {"verdict", "bound"}).is_null() && affected_metrics_of(content).includes(f);
-    parts.push_back(fmt::format("{} {}", name, cell_text(f, read_figure(f, content), is_bound)));
+    const bool is_bound = !run.verdict.bound.empty() && affected_metrics_of(run).includes(f);
+    parts.push_back(fmt::format("{} {}", name, cell_text(f, read_figure(f, run), is_bound)));
   }
-  if (const json& ns = look(content, {"writes", "write_p50_ns"}); !ns.is_null())
-    parts.push_back("write p50 " + shown_time(ns));
-  if (const json& ns = look(content, {"writes", "pool_wait_mean_ns"}); real_of(ns) > 0)
-    parts.push_back(shown_time(ns) + " on average for a database connection");
-  if (const double each = real_of(look(content, {"writes", "retries_per_attempt"})); each > 0)
-    parts.push_back(fmt::format("{:.2f} retries each", each));
+  const stored::writes_section& w = run.writes;
+  if (w.write_p50_ns) parts.push_back("write p50 " + time_text(w.write_p50_ns));
+  if (w.pool_wait_mean_ns && w.pool_wait_mean_ns->ns > 0)
+    parts.push_back(time_text(w.pool_wait_mean_ns) + " on average for a database connection");
+  if (w.retries_per_attempt > 0)
+    parts.push_back(fmt::format("{:.2f} retries each", *w.retries_per_attempt));
   return joined(parts);
 }
 
-json burst_text(const json& burst) {
-  if (!burst.is_object()) return {};
-  const json& rate = burst.at("per_s");
-  const json& length = burst.at("length_ns");
-  return fmt::format("{} {}; {}", counted(count_of(burst.at("requests")), "request"),
-                     rate.is_null() ? "at once" : "at " + rate_text(rate.get<double>()) + "/s",
-                     length.is_null() ? "not all of them ended"
-                                      : "the last one ended after " + shown_time(length));
+std::string burst_text(const stored::burst_section& b) {
+  return fmt::format(
+      "{} {}; {}", counted(b.requests, "request"),
+      b.per_s ? "at " + rate_text(*b.per_s) + "/s" : "at once",
+      b.length_ns ? "the last one ended after " + time_text(b.length_ns) : "not all of them ended");
 }
 
 }  // namespace
 
-json load_data(const json& content) {
-  json data{{"limited_by", optional_field(content, "/verdict/bottleneck/text")},
-            {"also_limited_by", optional_field(content, "/verdict/bottleneck/second/text")},
-            {"slow_tail", optional_field(content, "/verdict/bottleneck/tail/text")},
-            {"server_costs", optional_field(content, "/server/costs")},
-            {"replayed", optional_field(content, "/trace")},
-            {"stage_lines", json::array()},
-            {"operation_lines", json::array()},
-            {"burst_text", burst_text(optional_field(content, "/burst"))},
-            {"writes_text", writes_text(look(content, {"writes"}))},
-            {"operation_text", operation_text(content)},
-            {"takeover_text", optional_field(content, "/standby/text")},
-            {"deadlock_text", optional_field(content, "/deadlocks/text")},
-            {"pool_wait", nullptr}};
-  for (const operation_row& o : operation_rows(content)) {
-    data["operation_lines"].push_back(operation_data(o, !data["writes_text"].is_null()));
-    data["operation_lines"].back()["first"] = data["operation_lines"].size() == 1;
+json load_data(const recorded_run& run) {
+  const bool writes = run.has_writes();
+  json operations = json::array(), stages = json::array();
+  for (const operation_row& o : operation_rows(run))
+    operations.push_back(operation_data(o, writes));
+  for (const stored::stage& s : run.stages) stages.push_back(stage_data(s, writes));
+  for (json* lines : {&operations, &stages}) {
+    if (!lines->empty()) lines->front()["first"] = true;
   }
-  if (json& trace = data["replayed"]; trace.is_object()) {
-    json hottest = json::array();
-    for (const json& key : trace.at("hottest_keys")) {
-      if (hottest.size() < hottest_keys_shown) hottest.push_back(key);
-    }
-    trace["hottest"] = std::move(hottest);
-  }
-  for (const json& stage : optional_field(content, "/stages")) {
-    data["stage_lines"].push_back(stage_data(stage, !data["writes_text"].is_null()));
-    data["stage_lines"].back()["first"] = data["stage_lines"].size() == 1;
-  }
-  if (json pool = optional_field(content, "/durations/pool_wait");
-      pool.is_object() && pool.at("count") != 0) {
-    pool["connections"] = optional_field(content, "/run/connections");
-    data["pool_wait"] = std::move(pool);
-  }
-  return data;
+  std::vector<stored::hot_key> hottest;
+  if (run.trace) hottest = run.trace->hottest_keys;
+  hottest.resize(std::min(hottest.size(), hottest_keys_shown));
+  return {{"limited_by", run.verdict.bottleneck.text},
+          {"also_limited_by", run.verdict.bottleneck.second.text},
+          {"slow_tail", run.verdict.bottleneck.tail.text},
+          {"server_costs", run.server.costs},
+          {"replayed", stored::member_of(run.content(), "trace")},
+          {"hottest", stored::encode(hottest)},
+          {"stage_lines", std::move(stages)},
+          {"operation_lines", std::move(operations)},
+          {"burst_text", run.burst ? burst_text(*run.burst) : ""},
+          {"writes_text", writes ? writes_text(run.writes) : ""},
+          {"operation_text", writes ? operation_text(run) : ""},
+          {"takeover_text", run.standby ? run.standby->text : ""},
+          {"deadlock_text", run.deadlocks ? run.deadlocks->text : ""},
+          {"pool_wait",
+           run.durations.pool_wait.count > 0 ? stored::encode(run.durations.pool_wait) : json()}};
 }
 
 }  // namespace lockmark::report

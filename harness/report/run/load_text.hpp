@@ -1,13 +1,13 @@
 // Describes the load of a run: its stages, operations, trace, connection pool and bottleneck.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include "harness/report/rows/read.hpp"
 
 namespace lockmark::report {
 
 // Returns an object for the templates, with the members `limited_by`, `replayed`, `stage_lines`,
 // `operation_lines`, `burst_text`, `takeover_text`, `deadlock_text` and `pool_wait`. Each is null
-// or empty if the run.json in `content` has no such data.
-nlohmann::ordered_json load_data(const nlohmann::ordered_json& content);
+// or empty if the run has no such data.
+nlohmann::ordered_json load_data(const recorded_run& run);
 
 }  // namespace lockmark::report

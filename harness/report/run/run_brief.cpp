@@ -15,7 +15,6 @@
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_screen.hpp"
 #include "harness/report/run/run_text.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
@@ -68,29 +67,25 @@ std::string latency_text(const row& r) {
 }
 
 // The server's counts stand in for requests that were not recorded.
-bool needs_commands(const json& content) {
-  const std::string kind = shown(look(content, {"verdict", "bottleneck", "kind"}));
-  return kind.starts_with("slow_") && look(content, {"waits", "requests", "lone"}).empty();
+bool needs_commands(const recorded_run& run) {
+  return run.verdict.bottleneck.kind.starts_with("slow_") && run.waits.requests.lone.empty();
 }
 
 // Libraries log a few harmless warnings.
-bool has_notable_log(const json& content) {
+bool has_notable_log(const recorded_run& run) {
   constexpr std::uint64_t fewest_lines = 3;
-  const json& logged = look(content, {"verdict", "errors", "logged"});
-  if (!logged.is_array() || logged.empty()) return false;
-  return count_of(look(logged[0], {"count"})) >= fewest_lines ||
-         look(content, {"verdict", "bottleneck", "kind"}) == "errors";
+  const std::vector<stored::counted_text>& logged = run.verdict.errors.logged;
+  return !logged.empty() &&
+         (logged[0].count >= fewest_lines || run.verdict.bottleneck.kind == "errors");
 }
 
 // The values of a stage or an operation, so that the worst one sorts first.
 using badness = std::tuple<bool, double, double>;
 
-badness badness_of_stage(const json& stage) {
-  const bool has_recovered =
-      !is_true(look(stage, {"follows_spike"})) || !look(stage, {"recovery_ns"}).is_null();
-  const json& success = look(stage, {"success_rate"});
-  return {has_recovered, success.is_null() ? 1 : real_of(success),
-          -real_of(look(stage, {"response_p99_ns"}))};
+badness badness_of_stage(const stored::stage& s) {
+  const time_value p99 = s.response_p99_ns.value_or(time_value{});
+  return {!s.follows_spike || s.recovery_ns, s.success_rate.value_or(1),
+          -static_cast<double>(p99.ns)};
 }
 
 badness badness_of_operation(const operation_row& o) {
@@ -114,14 +109,14 @@ class brief_entries {
            tone::doubtful});
       add_safety();
       copy("hang");
-      if (has_notable_log(run_.content)) copy("logged");
+      if (has_notable_log(run_)) copy("logged");
     } else if (!has_failed_probe(run_)) {
       add_timings(histogram);
       add_causes();
       add_safety();
       for (const char* label : {"progress", "errors", "preflight"}) copy(label);
       add_measurement();
-      if (is_true(look(run_.content, {"client", "partial"}))) copy("client");
+      if (run_.client && !run_.client->gaps.empty()) copy("client");
       add_limits();
     }
     entries_.push_back({"result", {answer()}, tone_of(verdict_), when_short::keep});
@@ -173,18 +168,17 @@ class brief_entries {
     copy("operation");
     copy_numbers("writes");
     copy_list("operations", row_.operations, badness_of_operation);
-    copy_list("stages", look(run_.content, {"stages"}), badness_of_stage);
+    copy_list("stages", run_.stages, badness_of_stage);
     copy("wait").may = when_short::omit;
   }
 
   void add_causes() {
     // A run that broke off may not have reached its load, so more clients are no advice.
-    if (row_.complete || look(run_.content, {"verdict", "bottleneck", "kind"}) != "clients")
-      copy("bottleneck");
+    if (row_.complete || run_.verdict.bottleneck.kind != "clients") copy("bottleneck");
     for (const char* label : {"deadlock", "hang", "slow tail", "server"}) copy(label);
     copy("requests").may = when_short::omit;
-    if (needs_commands(run_.content)) copy("commands").may = when_short::omit;
-    if (has_notable_log(run_.content)) copy("logged");
+    if (needs_commands(run_)) copy("commands").may = when_short::omit;
+    if (has_notable_log(run_)) copy("logged");
   }
 
   void add_safety() {
@@ -200,14 +194,11 @@ class brief_entries {
   }
 
   void add_violation() {
-    const json& examples = look(run_.content, {"safety", "examples"});
-    if (examples.empty()) return;
-    const json& first = examples.front();
-    const std::string text =
-        fmt::format("key {} had two holders for {}{}: {} and {}", shown(look(first, {"key"})),
-                    shown_time(look(first, {"overlap_ns"})),
-                    is_true(look(first, {"certain"})) ? "" : ", within the clock error",
-                    shown(look(first, {"first", "who"})), shown(look(first, {"second", "who"})));
+    if (run_.safety.examples.empty()) return;
+    const stored::violation& v = run_.safety.examples.front();
+    const std::string text = fmt::format(
+        "key {} had two holders for {}{}: {} and {}", v.key, duration_text(v.overlap_ns),
+        v.certain ? "" : ", within the clock error", v.first.who, v.second.who);
     entries_.push_back({"violation", {text}, tone::bad});
   }
 
@@ -271,12 +262,11 @@ class brief_entries {
 }  // namespace
 
 bool lost_its_server(const recorded_run& run) {
-  return from_content(
-      run, [](const auto& content) { return content.at("run").at("status") == "server_lost"; });
+  return run.run.status == "server_lost";
 }
 
 bool has_failed_probe(const recorded_run& run) {
-  const json& state = look(run.content, {"verdict", "probe", "state"});
+  const std::string& state = run.verdict.probe.state;
   return state == "granted_twice" || state == "never_freed";
 }
 
@@ -285,8 +275,7 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
   constexpr std::size_t usual_width = 80;
   const std::string histogram =
       histogram_text(granted_responses(folder), width - screen_label_width);
-  const std::vector<screen_entry> entries =
-      from_content(run, [&](const json&) { return brief_entries(run).select(histogram); });
+  const std::vector<screen_entry> entries = brief_entries(run).select(histogram);
   const std::string title = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
   std::string next;
   if (!next_command.empty()) {

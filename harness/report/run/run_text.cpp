@@ -18,7 +18,6 @@
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
-#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 
@@ -35,33 +34,28 @@ std::string unknown_text(const row& r) {
   return fmt::format("unknown: no violation was observed, but {}", why);
 }
 
-std::string exclusion_text(const json& content, const row& r, bool is_brief = false) {
-  const json& verdict = content.at("verdict");
-  if (look(verdict, {"probe", "state"}) == "granted_twice") return r.verdict().headline();
-  if (r["violations"].value.value_or(0) > 0) {
-    const std::string violations = verdict.at("violations").dump();
-    const std::optional<message> cause = cluster_cause(content);
-    if (const json& lost = look(content, {"writes", "message"});
-        !lost.is_null() && content.at("safety").at("lost_updates") != 0) {
-      return "NOT HELD: " + text_of(verdicts::saved_message(lost)) +
-             (cause ? "; " + text_of(*cause) : "");
-    }
-    return fmt::format("NOT HELD: {} violation{}{}{}", violations, violations == "1" ? "" : "s",
-                       r.only_stale_tokens ? " of fencing token order" : "",
-                       cause ? "; " + text_of(*cause) : "");
+std::string exclusion_text(const recorded_run& run, const row& r, bool is_brief = false) {
+  const stored::verdict_section& verdict = run.verdict;
+  if (verdict.probe.state == "granted_twice") return r.verdict().headline();
+  if (run.violations() > 0) {
+    const std::string cause = verdict.cause ? "; " + text_of(*verdict.cause) : "";
+    if (run.writes.message && run.safety.lost_updates > 0)
+      return "NOT HELD: " + text_of(*run.writes.message) + cause;
+    return fmt::format("NOT HELD: {} violation{}{}{}", run.violations(),
+                       run.violations() == 1 ? "" : "s",
+                       r.only_stale_tokens ? " of fencing token order" : "", cause);
   }
   if (r.untested) {
     const bool was_probed =
-        !r.is_control && look(verdict, {"probe", "state"}) == "passed" &&
+        !r.is_control && verdict.probe.state == "passed" &&
         std::ranges::any_of(r.obligations.all(), &verdicts::obligation::is_note);
     return text_of(*r.untested) + (was_probed ? "; the lock probe passed" : "");
   }
   if (r.lock_state() == verdicts::lock_state::unknown) return unknown_text(r);
-  const json& exposure = verdict.at("exposure");
-  const auto chances = whole_count(exposure.at("chances"));
-  const std::string of = exposure_text(exposure.at("of"));
+  const std::uint64_t chances = verdict.exposure.chances;
+  const std::string of = exposure_text(verdict.exposure.of);
   if (chances == 0) return fmt::format("held, but there were no {} to test the lock", of);
-  const double below = exposure.at("violation_share_below_95");
+  const double below = verdict.exposure.violation_share_below_95;
   const char* const held = r.partly_checked ? "held in the part that was checked" : "held";
   if (below > 0.5) {
     return fmt::format("{}: no violation in {} {} (too few to estimate a violation rate)", held,
@@ -73,13 +67,13 @@ std::string exclusion_text(const json& content, const row& r, bool is_brief = fa
       chances, of, std::floor(1 / below));
 }
 
-std::string verdict_text(const json& content, const row& r, bool is_brief = false) {
-  if (!r.stuck() || !r.progress_note) return exclusion_text(content, r, is_brief);
+std::string verdict_text(const recorded_run& run, const row& r, bool is_brief = false) {
+  if (!r.stuck() || !r.progress_note) return exclusion_text(run, r, is_brief);
   const bool violated = r.lock_state() == verdicts::lock_state::not_held;
-  return (violated ? exclusion_text(content, r) + "; " : "") + text_of(*r.progress_note);
+  return (violated ? exclusion_text(run, r) + "; " : "") + text_of(*r.progress_note);
 }
 
-std::string figures_text(const json& content, const row& r) {
+std::string figures_text(const recorded_run& run, const row& r) {
   if (!r.complete) return "INCOMPLETE";
   if (r.fell_short) return "INVALID: the requested experiment did not take place";
   // Only its limits can make a noisy run pass.
@@ -92,25 +86,23 @@ std::string figures_text(const json& content, const row& r) {
   if (r.bound && r.affected.is_own_limit)
     return "limited by the load generator: actual performance is at least this good";
   std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
-  if (content.at("verdict").at("saturated").get<bool>()) {
+  if (run.verdict.saturated) {
     text += "; saturated: the lock could not keep up";
   }
   if (r.bound) text += "; host noise may have made the marked values worse";
   return text;
 }
 
-// Before format 1.20, an attempt without time for a retry was a timeout, however briefly it waited.
-bool gave_up_early(const json& content) {
-  const json& longest_ns = look(content, {"fairness", "longest_wait_ns"});
-  const bool was_never_retried =
-      look(content, {"counts", "tries"}) == look(content, {"counts", "attempts"});
-  return was_never_retried && longest_ns.is_number() &&
-         2 * real_of(longest_ns) < real_of(look(content, {"run", "wait_ns"}));
+// Older runs count an attempt without time for a retry as a timeout, however briefly it waited.
+bool gave_up_early(const recorded_run& run) {
+  const stored::number& longest_ns = run.fairness.longest_wait_ns;
+  return run.counts.tries == run.counts.attempts && longest_ns &&
+         2 * *longest_ns < static_cast<double>(run.run.wait_ns);
 }
 
 // The words that follow a count of run.json's `counts`.
-std::string_view counter_text(std::string_view name, const json& content) {
-  if (name == "refused_deadline" && gave_up_early(content)) return "refused with no time to retry";
+std::string_view counter_text(std::string_view name, const recorded_run& run) {
+  if (name == "refused_deadline" && gave_up_early(run)) return "refused with no time to retry";
   static constexpr std::pair<std::string_view, std::string_view> texts[] = {
       {"refused_busy", "refused before the timeout"},
       {"refused_deadline", "timed out"},
@@ -133,120 +125,91 @@ std::string_view counter_text(std::string_view name, const json& content) {
   return name;
 }
 
-std::string success_text(const json& content, const row& r) {
+std::string success_text(const recorded_run& run, const row& r) {
   if (r.samples() == 0) return "no attempts";
   std::vector<std::string> others;
-  for (const auto& [name, n] : content.at("counts").items()) {
+  stored::for_each_field(run.counts, [&](std::string_view name, std::uint64_t n) {
     const bool is_ending =
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
-    if (is_ending && n != 0)
-      others.push_back(fmt::format("{} {}", n.dump(), counter_text(name, content)));
+    if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n, counter_text(name, run)));
+  });
+  if (run.late_grants.count > 0) {
+    others.push_back(fmt::format("{} granted up to {} after the timeout", *run.late_grants.count,
+                                 time_text(run.late_grants.max_overrun_ns)));
   }
-  if (const json& late = look(content, {"late_grants"}); count_of(look(late, {"count"})) > 0) {
-    others.push_back(fmt::format("{} granted up to {} after the timeout", late.at("count").dump(),
-                                 shown_time(late.at("max_overrun_ns"))));
-  }
-  // Before format 1.14, the success rate left out dropped attempts.
-  const bool counts_dropped = content.at("verdict").contains("incomplete");
-  const std::uint64_t dropped = whole_count(content.at("counts").value("dropped", json(0)));
-  return fmt::format("{} of {} attempts{}{}", shown_share(content.at("success_rate")),
-                     r.samples() + (counts_dropped ? dropped : 0), others.empty() ? "" : "; ",
-                     joined(others));
+  return fmt::format("{} of {} attempts{}{}", shown_share(run.success_rate),
+                     r.samples() + (run.earlier.success_omits_dropped ? 0 : run.counts.dropped),
+                     others.empty() ? "" : "; ", joined(others));
 }
 
-std::string rate_text_of(const json& content, const row& r) {
+std::string rate_text_of(const recorded_run& run, const row& r) {
   const figure& tps = known_figure("tps");
   const reading& grants = r[tps.name];
   if (!grants.value) return "-";
   if (r.writes()) {
     return fmt::format("{} commits/s over {:.2f} s{}", with_plain_numbers(r.cell(tps.name)),
-                       real_of(look(content, {"writes", "selling_s"})),
+                       run.writes.selling_s,
                        r["sold_out"].value > 0 ? ", until the last sale" : "");
   }
   return fmt::format("{} grants/s over {:.2f} s", with_plain_numbers(r.cell(tps.name)),
-                     content.at("run").at("window_s").get<double>());
+                     run.run.window_s);
 }
 
 // What was found beside "held": "; 7 certain violations".
-json safety_findings(const json& safety) {
+json safety_findings(const stored::safety_section& s) {
   json found = json::array();
-  for (const char* what : {"certain_violations", "possible_violations", "stale_tokens",
-                           "lost_updates", "broken_promises"}) {
-    if (safety.at(what) == 0) continue;
-    std::string words = what;
-    if (words == "broken_promises") words = "reentrancy failures";
-    std::ranges::replace(words, '_', ' ');
-    found.push_back({{"times", safety.at(what)}, {"what", words}});
+  for (const auto& [times, what] : {std::pair(s.certain_violations, "certain violations"),
+                                    {s.possible_violations, "possible violations"},
+                                    {s.stale_tokens, "stale tokens"},
+                                    {s.lost_updates, "lost updates"},
+                                    {s.broken_promises, "reentrancy failures"}}) {
+    if (times > 0) found.push_back({{"times", times}, {"what", what}});
   }
   return found;
 }
 
-// A few elements of a list that older runs lack.
-json excerpt(const json& content, const char* path, std::size_t first) {
-  constexpr std::size_t most = 5;
-  const json::json_pointer list(path);
-  json some = json::array();
-  if (!content.contains(list)) return some;
-  const json& all = content.at(list);
-  for (std::size_t i = first; i < std::min(all.size(), most); ++i) some.push_back(all.at(i));
-  return some;
-}
-
 // The end of the setup line: a shipped client's options, local servers' settings, and overrides.
-std::string chosen_settings(const json& content, const row& r) {
-  std::vector<std::string> options, settings;
-  const json& provenance = content.at("provenance");
-  for (const auto& [name, value] : provenance.at("lock_options").items()) {
+std::string chosen_settings(const recorded_run& run, const row& r) {
+  std::vector<std::string> options, settings, overrides;
+  for (const auto& [name, value] : run.provenance.lock_options) {
     const bool is_shipped = r.is_external() && !r.is_own_client();
-    if (is_shipped && name != "version") options.push_back(name + "=" + shown(value));
+    if (is_shipped && name != "version") options.push_back(name + "=" + value);
   }
-  for (const auto& [key, value] : provenance.at("server").items()) {
-    std::string_view name = key;
-    if (!take_prefix(name, "server.setting.")) continue;
-    settings.push_back(fmt::format("{}={}", name, shown(value)));
-  }
-  std::vector<std::string> overrides;
-  for (const json* facts : {&provenance.at("server"), &look(content, {"writes", "server"})}) {
-    for (const auto& [key, value] : facts->items()) {
+  const auto collect = [](const auto& facts, const char* prefix, std::vector<std::string>& to) {
+    for (const auto& [key, value] : facts) {
       std::string_view name = key;
-      if (take_prefix(name, "override."))
-        overrides.push_back(fmt::format("{}={}", name, shown(value)));
+      if (take_prefix(name, prefix)) to.push_back(fmt::format("{}={}", name, value));
     }
-  }
+  };
+  collect(run.provenance.server, "server.setting.", settings);
+  collect(run.provenance.server, "override.", overrides);
+  collect(run.writes.server, "override.", overrides);
   return (options.empty() ? "" : "; client options: " + joined(options)) +
          (settings.empty() ? "" : "; server settings: " + joined(settings)) +
          (overrides.empty() ? "" : "; session overrides: " + joined(distinct(overrides)));
 }
 
 // Times count from the start of the measurement, or from the first grant if that was earlier.
-void add_examples(json examples, json& data) {
+void add_examples(std::vector<stored::violation> examples, json& data) {
   constexpr std::size_t examples_shown = 3;
-  while (examples.size() > examples_shown) examples.erase(examples.size() - 1);
+  examples.resize(std::min(examples.size(), examples_shown));
   double origin_ns = 0;
-  for (const json& each : examples) {
-    for (const char* hold : {"first", "second"}) {
-      origin_ns = std::min(origin_ns, each.at(hold).at("granted_ns").get<double>());
-    }
-  }
-  for (json& each : examples) {
-    for (const char* hold : {"first", "second"}) {
-      for (const char* end : {"granted_ns", "release_sent_ns"}) {
-        each[hold][end] = each[hold].at(end).get<double>() - origin_ns;
-      }
-    }
-  }
-  data["examples"] = std::move(examples);
+  for (const auto& v : examples)
+    origin_ns = std::min({origin_ns, v.first.granted_ns, v.second.granted_ns});
+  for (stored::violation& v : examples) v.count_from(origin_ns);
+  data["examples"] = stored::encode(examples);
   data["lead_ns"] = -origin_ns;
 }
 
 // The content, and what its lines say beyond it.
-json data_of(const json& content, const row& r) {
-  json data = content;
-  data["limits"] = content.value("limits", json());
-  data["verdict_says"] = verdict_text(content, r);
-  data["has_backlog"] = count_of(look(content, {"durations", "queue_lag", "count"})) > 0;
+json data_of(const recorded_run& run, const row& r) {
+  constexpr std::size_t most_listed = 5;
+  json data = run.content();
+  data["limits"] = run.limits.verdict.empty() ? json() : stored::encode(run.limits);
+  data["verdict_says"] = verdict_text(run, r);
+  data["has_backlog"] = run.durations.queue_lag.count > 0;
   data["headline"] = r.verdict().headline();
-  data["figures_are"] = figures_text(content, r);
+  data["figures_are"] = figures_text(run, r);
   std::vector<message> of_figures = r.reasons;
   if (r.untested) std::erase(of_figures, *r.untested);
   if (r.partly_checked) {
@@ -256,33 +219,39 @@ json data_of(const json& content, const row& r) {
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   erase_findings(of_figures, finding_type::some_errors);
   // These are in the verdict line and among the marks.
-  for (const message& m : cluster_messages(content)) std::erase(of_figures, m);
+  for (const message& m : cluster_messages(run)) std::erase(of_figures, m);
   // The verdict line has the first stuck key.
-  data["blocked_keys"] = excerpt(content, "/verdict/progress/keys", r.stuck() ? 1 : 0);
-  for (const json& finding : excerpt(content, "/verdict/progress/unserved", 0)) {
-    const auto is_same = [&](const json& key) { return key.at("text") == finding.at("text"); };
-    if (std::ranges::none_of(data["blocked_keys"], is_same))
-      data["blocked_keys"].push_back(finding);
-  }
-  data["error_texts"] = excerpt(content, "/verdict/errors/texts", 0);
-  data["errors_timed"] =
-      r.errors > 0 && content.at("verdict").at("errors").at("from_s").is_number();
+  data["blocked_keys"] = progress_texts(run, r.stuck() ? 1 : 0, most_listed);
+  std::vector<stored::counted_text> errors = run.verdict.errors.texts;
+  errors.resize(std::min(errors.size(), most_listed));
+  data["error_texts"] = stored::encode(errors);
+  data["errors_timed"] = r.errors > 0 && run.verdict.errors.from_s;
   data["reasons"] = texts_of(of_figures);
-  data["found"] = safety_findings(content.at("safety"));
-  add_examples(content.at("safety").at("examples"), data);
-  if (content.contains("marks") && !content.at("marks").empty()) data["marks"][0]["first"] = true;
+  data["found"] = safety_findings(run.safety);
+  add_examples(run.safety.examples, data);
+  if (!run.marks.empty()) data["marks"][0]["first"] = true;
   data["safety_is"] = r.declares_safety() ? r.safety_class : "the client declares no safety class";
-  data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(content, r);
-  data["cause"] = fault_at_violation(content);
-  data["success"] = success_text(content, r);
+  data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(run, r);
+  data["cause"] = fault_at_violation(run);
+  data["success"] = success_text(run, r);
   const bool has_both = (has_refused_percentile(r) || r["p50"].censored) && r["granted_p50"].value;
   data["grants_text"] = has_both ? json(grants_text(r, "  ")) : json();
-  data["rate"] = rate_text_of(content, r);
+  data["rate"] = rate_text_of(run, r);
   data["bound"] = r.bound;
   data["bound_from"] = r.affected.from_quantile;
-  data.update(load_data(content));
-  data.update(wait_data(content));
+  data.update(load_data(run));
+  data.update(wait_data(run));
   return data;
+}
+
+// The templates also show fields that the record does not have.
+std::string fill_template(const templates::kind& of, const char* name, const json& data,
+                          const recorded_run& run) {
+  try {
+    return templates::filled(of, name, data);
+  } catch (const json::exception& e) {
+    refuse_content(run, e.what());
+  }
 }
 
 // A line of the template is one of the text.
@@ -290,9 +259,9 @@ std::string on_one_line(const std::string& text) {
   return terminal_text(text);
 }
 
-std::vector<run_line> lines_of(const json& data, const row& r) {
+std::vector<run_line> lines_of(const recorded_run& run, const json& data, const row& r) {
   std::istringstream text(
-      templates::filled({templates, on_one_line, formatted_for_run, true}, "run_lines", data));
+      fill_template({templates, on_one_line, formatted_for_run, true}, "run_lines", data, run));
   const verdicts::verdict v = r.verdict();
   std::vector<run_line> lines;
   for (std::string each; std::getline(text, each);) {
@@ -310,19 +279,11 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
   return lines;
 }
 
-std::string title_of(const json& content) {
-  const json& run = content.at("run");
-  const json& scenario = run.at("scenario");
-  return fmt::format("{}{} on {}", name_of_lock(lock_in(content)),
-                     scenario.is_null() ? "" : ", " + scenario.get<std::string>(),
-                     run.at("target").get<std::string>());
-}
-
 json facts_of(const json& provenance) {
   json facts = json::array();
   for (const char* group : {"host", "server"}) {
     const std::string before = std::string_view(group) == "host" ? "host " : "";
-    for (const auto& [name, value] : provenance.at(group).items()) {
+    for (const auto& [name, value] : stored::member_of(provenance, group).items()) {
       facts.push_back({{"name", before + name}, {"value", value}});
     }
   }
@@ -336,65 +297,68 @@ std::optional<std::string> formatted_safely(const std::string& format, const jso
 
 }  // namespace
 
+std::vector<std::string> progress_texts(const recorded_run& run, std::size_t first_key,
+                                        std::size_t most) {
+  const stored::progress_section& p = run.verdict.progress;
+  std::vector<std::string> texts;
+  for (std::size_t i = first_key; i < std::min(p.keys.size(), most); ++i)
+    texts.push_back(p.keys[i].text);
+  for (std::size_t i = 0; i < std::min(p.unserved.size(), most); ++i) {
+    if (std::ranges::count(texts, p.unserved[i].text) == 0) texts.push_back(p.unserved[i].text);
+  }
+  return texts;
+}
+
 std::string run_summary_terminal(const recorded_run& run, std::size_t width, const style& look) {
-  const row r = row_of(run);
-  return from_content(run, [&](const json& content) {
-    constexpr std::size_t indent = 11;
-    std::string text = joined(terminal_lines(title_of(content), width), {}, "\n") + "\n";
-    const std::vector<run_line> lines = lines_of(data_of(content, r), r);
-    for (const run_line& l : lines) {
-      std::string label = l.label;
-      for (const std::string& part : terminal_lines(l.text, width - indent)) {
-        text += fmt::format("{:<{}}{}\n", label, indent, look.paint(part, l.shade));
-        label.clear();
-      }
+  constexpr std::size_t indent = 11;
+  std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
+  for (const run_line& l : run_lines(run)) {
+    std::string label = l.label;
+    for (const std::string& part : terminal_lines(l.text, width - indent)) {
+      text += fmt::format("{:<{}}{}\n", label, indent, look.paint(part, l.shade));
+      label.clear();
     }
-    return text;
-  });
+  }
+  return text;
 }
 
 std::vector<run_line> run_lines(const recorded_run& run) {
   const row r = row_of(run);
-  return from_content(run, [&](const json& content) { return lines_of(data_of(content, r), r); });
+  return lines_of(run, data_of(run, r), r);
 }
 
 std::string run_title(const recorded_run& run) {
-  return from_content(run, title_of);
+  const std::string& scenario = run.run.scenario;
+  return fmt::format("{}{}{} on {}", name_of_lock(run), scenario.empty() ? "" : ", ", scenario,
+                     run.run.target);
 }
 
 std::string brief_verdict_sentence(const recorded_run& run) {
-  return terminal_text(verdict_text(run.content, row_of(run), true));
+  return terminal_text(verdict_text(run, row_of(run), true));
 }
 
 std::string verdict_sentence(const recorded_run& run) {
-  const row r = row_of(run);
-  return from_content(run, [&](const json& content) { return verdict_text(content, r); });
+  return verdict_text(run, row_of(run));
 }
 
 std::string run_markdown(const recorded_run& run) {
   const row r = row_of(run);
-  return from_content(run, [&](const json& content) {
-    json data = data_of(content, r);
-    data["title"] = title_of(content);
-    data["lines"] = json::array();
-    std::vector<run_line> lines = lines_of(data, r);
-    std::ranges::stable_partition(lines, [](const run_line& l) { return l.label == "result"; });
-    for (const run_line& l : lines) {
-      if (l.label == "response" || l.label == "service") continue;
-      data["lines"].push_back({{"label", l.label}, {"says", l.text}});
-    }
-    data["facts"] = facts_of(content.at("provenance"));
-    data["job_block"] =
-        markdown_block(content.at("provenance").at("job").get<std::string>(), "yaml");
-    const auto text = [&] {
-      return templates::filled({templates, templates::unchanged, formatted_safely, true},
-                               "run_markdown", data);
-    };
-    std::string whole = text();
-    if (whole.size() <= most_markdown_bytes) return whole;
-    data["long"] = true;
-    return markdown_cut(text());
-  });
+  json data = data_of(run, r);
+  data["title"] = run_title(run);
+  data["lines"] = json::array();
+  std::vector<run_line> lines = lines_of(run, data, r);
+  std::ranges::stable_partition(lines, [](const run_line& l) { return l.label == "result"; });
+  for (const run_line& l : lines) {
+    if (l.label == "response" || l.label == "service") continue;
+    data["lines"].push_back({{"label", l.label}, {"says", l.text}});
+  }
+  data["facts"] = facts_of(run.content().at("provenance"));
+  data["job_block"] = markdown_block(run.provenance.job, "yaml");
+  const templates::kind markdown{templates, templates::unchanged, formatted_safely, true};
+  std::string whole = fill_template(markdown, "run_markdown", data, run);
+  if (whole.size() <= most_markdown_bytes) return whole;
+  data["long"] = true;
+  return markdown_cut(fill_template(markdown, "run_markdown", data, run));
 }
 
 }  // namespace lockmark::report

@@ -21,6 +21,10 @@ struct run_line {
 std::vector<run_line> run_lines(const recorded_run& run);
 std::string run_title(const recorded_run& run);
 
+// The findings about blocked keys, from `first_key` on, and unserved intervals: `most` of each.
+std::vector<std::string> progress_texts(const recorded_run& run, std::size_t first_key,
+                                        std::size_t most);
+
 // Such runs get the short summary even in a pipe, because they have no timings worth showing.
 bool lost_its_server(const recorded_run& run);
 bool has_failed_probe(const recorded_run& run);

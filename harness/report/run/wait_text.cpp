@@ -8,43 +8,44 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/report/text/text.hpp"
 
 namespace lockmark::report {
 namespace {
 
-const wait_part& largest_part(const json& shares) {
-  return *std::ranges::max_element(
-      wait_parts, {}, [&shares](const wait_part& p) { return real_of(look(shares, {p.name})); });
+const wait_part& largest_part(const stored::wait_shares& shares) {
+  return *std::ranges::max_element(wait_parts, {},
+                                   [&shares](const wait_part& p) { return shares.*p.share; });
 }
 
-std::string part_text(const json& shares, const wait_part& p) {
-  return fmt::format("{:.0f} % {}", 100 * real_of(look(shares, {p.name})), p.phrase);
+std::string part_text(const stored::wait_shares& shares, const wait_part& p) {
+  return fmt::format("{:.0f} % {}", 100 * shares.*p.share, p.phrase);
 }
 
 // Leaves out the small parts, and the slowest attempts unless they waited for something else.
-json wait_sentence(const json& waits) {
+json wait_sentence(const stored::waits_section& waits) {
   constexpr double notable_share = 0.05;
-  const json& all = look(waits, {"all"});
-  if (!all.is_object()) return {};
-  const auto share = [&all](const wait_part& p) { return real_of(look(all, {p.name})); };
+  if (!waits.all) return {};
+  const stored::wait_shares& all = *waits.all;
+  const auto share = [&all](const wait_part& p) { return all.*p.share; };
   std::vector<wait_part> parts(wait_parts.begin(), wait_parts.end());
   std::erase_if(parts, [&](const wait_part& p) { return share(p) < notable_share; });
   std::ranges::stable_sort(parts, std::greater{}, share);
   std::string text =
-      fmt::format("{} on average: {}", shown_time(look(waits, {"mean_ns"})),
+      fmt::format("{} on average: {}", time_text(waits.mean_ns),
                   joined(parts, [&all](const wait_part& p) { return part_text(all, p); }));
-  const json& slowest = look(waits, {"slowest"});
+  const stored::wait_shares& slowest = waits.slowest;
   const wait_part& main_part = largest_part(slowest);
-  const double more = real_of(look(slowest, {main_part.name})) - share(main_part);
+  const double more = slowest.*main_part.share - share(main_part);
   if (&main_part == &largest_part(all) || more < 0.15) return text;
   return text + "; for the slowest 1 %, " + part_text(slowest, main_part);
 }
 
-json commands_text(const json& content) {
+json commands_text(const stored::run_record& run) {
   constexpr std::size_t most_named = 12;
   constexpr double least_per_grant = 0.05;
   std::vector<std::pair<std::string, double>> commands;
-  for (const auto& named : commands_per_grant(content)) {
+  for (const auto& named : commands_per_grant(run)) {
     if (named.second >= least_per_grant) commands.emplace_back(named);
   }
   if (commands.empty()) return {};
@@ -55,40 +56,34 @@ json commands_text(const json& content) {
   return joined(commands, text) + more;
 }
 
-json resources_text(const json& resources) {
+std::string resources_text(const stored::named<stored::resource_use>& resources) {
   std::vector<std::string> texts;
-  if (!resources.is_object()) return {};
-  for (const auto& [name, use] : resources.items()) {
-    const double peak = real_of(look(use, {"peak"})), growth = real_of(look(use, {"growth"}));
-    if (peak <= 0) continue;
+  for (const auto& [name, use] : resources) {
+    if (use.peak <= 0) continue;
     texts.push_back(
-        fmt::format("{} peaked at {:.0f} ({:+.0f} during the load)", name, peak, growth));
+        fmt::format("{} peaked at {:.0f} ({:+.0f} during the load)", name, use.peak, use.growth));
   }
-  return texts.empty() ? json() : json(joined(texts, {}, "; "));
+  return joined(texts, {}, "; ");
 }
 
-json logged_lines(const json& logged) {
+json logged_lines(const std::vector<stored::counted_text>& logged) {
   constexpr std::size_t most_shown = 3;
   json lines = json::array();
-  for (std::size_t i = 0; logged.is_array() && i < std::min(logged.size(), most_shown); ++i) {
-    lines.push_back({{"count", look(logged[i], {"count"})},
-                     {"text", look(logged[i], {"text"})},
-                     {"first", i == 0}});
-  }
+  for (std::size_t i = 0; i < std::min(logged.size(), most_shown); ++i)
+    lines.push_back({{"count", logged[i].count}, {"text", logged[i].text}, {"first", i == 0}});
   return lines;
 }
 
-json request_rows(const json& messages) {
+json request_rows(const std::vector<stored::request>& requests) {
   json rows = json::array();
-  for (const json& m : messages.is_array() ? messages : json::array()) {
-    const json& took = look(m, {"duration_ns"});
-    rows.push_back({{"call", shown(look(m, {"call"}))},
-                    {"at", fmt::format("{:+.2f} ms", real_of(look(m, {"at_ns"})) / 1e6)},
-                    {"took", is_true(look(m, {"notification"})) ? "notification"
-                             : took.is_null()                   ? "no reply"
-                                                                : shown_time(took)},
-                    {"server", shown(look(m, {"server"}))},
-                    {"request", shown(look(m, {"text"}))},
+  for (const stored::request& r : requests) {
+    rows.push_back({{"call", r.call},
+                    {"at", fmt::format("{:+.2f} ms", r.at_ns / 1e6)},
+                    {"took", r.notification  ? "notification"
+                             : r.duration_ns ? time_text(r.duration_ns)
+                                             : "no reply"},
+                    {"server", r.server},
+                    {"request", r.text},
                     {"first", rows.empty()}});
   }
   return rows;
@@ -96,30 +91,28 @@ json request_rows(const json& messages) {
 
 }  // namespace
 
-std::map<std::string, double> commands_per_grant(const json& content) {
+std::map<std::string, double> commands_per_grant(const stored::run_record& run) {
   std::map<std::string, double> commands;
-  const json& counters = look(content, {"cost_per_acquire", "server"});
-  const double grants = real_of(look(content, {"cost_per_acquire", "grants"}));
-  if (!counters.is_object() || grants <= 0) return commands;
-  for (const auto& [counter, count] : counters.items()) {
+  const double grants = run.cost_per_acquire.grants.value_or(0);
+  if (grants <= 0) return commands;
+  for (const auto& [counter, count] : run.cost_per_acquire.server) {
     std::string_view name = counter;
-    if (take_prefix(name, "cmd.")) commands[std::string(name)] = real_of(count) / grants;
+    if (take_prefix(name, "cmd."))
+      commands[std::string(name)] = static_cast<double>(count) / grants;
   }
   return commands;
 }
 
-json wait_data(const json& content) {
-  const json& waits = look(content, {"waits"});
-  const json& requests = look(waits, {"requests"});
-  const bool has_lock = look(content, {"writes", "has_lock"}) != false;
-  return {{"wait_sentence", has_lock ? json(wait_sentence(waits)) : json()},
-          {"hang_text", look(waits, {"hang", "text"})},
-          {"logged_lines", logged_lines(look(content, {"verdict", "errors", "logged"}))},
-          {"requests_text", look(requests, {"text"})},
-          {"lone_requests", request_rows(look(requests, {"lone"}))},
-          {"handoff_requests", request_rows(look(requests, {"handoff"}))},
-          {"commands_text", commands_text(content)},
-          {"resources_text", resources_text(look(content, {"resources"}))}};
+json wait_data(const stored::run_record& run) {
+  const stored::waits_section& waits = run.waits;
+  return {{"wait_sentence", run.writes.has_lock ? wait_sentence(waits) : json()},
+          {"hang_text", waits.hang.text},
+          {"logged_lines", logged_lines(run.verdict.errors.logged)},
+          {"requests_text", waits.requests.text},
+          {"lone_requests", request_rows(waits.requests.lone)},
+          {"handoff_requests", request_rows(waits.requests.handoff)},
+          {"commands_text", commands_text(run)},
+          {"resources_text", resources_text(run.resources)}};
 }
 
 }  // namespace lockmark::report

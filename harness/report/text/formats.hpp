@@ -16,7 +16,6 @@
 #pragma once
 
 #include <cstdint>
-#include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -27,21 +26,15 @@ namespace lockmark::report {
 
 using json = nlohmann::ordered_json;
 
-// The value at the end of the path, or null. The reference lives as long as `from`.
-const json& look(const json& from, std::initializer_list<const char*> path);
-
 bool is_true(const json& value);
 std::uint64_t count_of(const json& value);  // 0 unless it is a count
 double real_of(const json& value);          // 0 unless it is a number
 
 // Text itself, everything else as JSON, "unknown" for null.
 std::string shown(const json& value, const char* unknown = "unknown");
-std::string shown_number(const json& value, int decimals);
-std::string shown_share(const json& value);
-// "12.3 ms", "> 1.0 s", as a bound "<= 12.3 ms".
-std::string shown_time(const json& value, bool bound = false);
-// The same, or "refused" if `refused` is true.
-std::string shown_percentile(const json& value, const json& refused, bool bound = false);
+// "-" without a value.
+std::string shown_number(const std::optional<double>& value, int decimals);
+std::string shown_share(const std::optional<double>& value);
 // "p99.9" for 0.999.
 std::string name_of_quantile(double q);
 

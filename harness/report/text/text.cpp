@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <stdexcept>
 
 #include "harness/base/strings.hpp"
 
@@ -19,19 +18,6 @@ std::string three_digits(double value) {
   std::string text = fmt::format("{:.2f}", value);
   if (text.back() == '0') text.pop_back();
   return text;
-}
-
-[[noreturn]] void refuse(const nlohmann::ordered_json& value, const char* what) {
-  const std::string shown = value.is_structured() ? value.type_name() : value.dump();
-  throw nlohmann::ordered_json::type_error::create(302, fmt::format("{} is not a {}", shown, what),
-                                                   &value);
-}
-
-// Means have fractions of nanoseconds.
-std::int64_t rounded_down(const nlohmann::ordered_json& value) {
-  const double ns = value.get<double>();
-  if (!(std::abs(ns) < 9e18)) refuse(value, "time");
-  return static_cast<std::int64_t>(ns);
 }
 
 }  // namespace
@@ -49,6 +35,10 @@ std::string time_text(const std::optional<time_value>& t, bool bound) {
   if (!t) return "-";
   if (t->refused) return "refused";
   return fmt::format("{}{}", t->censored ? "> " : bound ? "<= " : "", duration_text(t->ns));
+}
+
+std::string ns_text(const std::optional<double>& ns) {
+  return ns ? duration_text(static_cast<std::int64_t>(std::clamp(*ns, -9e18, 9e18))) : "-";
 }
 
 std::string rate_text(double per_s) {
@@ -82,36 +72,6 @@ std::string headline_of(std::string_view error) {
   const std::vector<std::string_view> lines = split(error, '\n');
   if (lines.size() < 2) return std::string(error);
   return fmt::format("{} {}", lines[0], trimmed(lines[1]));
-}
-
-std::int64_t whole_number(const nlohmann::ordered_json& value) {
-  const bool fits = value.is_number_integer() &&
-                    !(value.is_number_unsigned() && value.get<std::uint64_t>() > INT64_MAX);
-  if (!fits) refuse(value, "whole number");
-  return value.get<std::int64_t>();
-}
-
-std::uint64_t whole_count(const nlohmann::ordered_json& value) {
-  const bool fits =
-      value.is_number_integer() && (value.is_number_unsigned() || value.get<std::int64_t>() >= 0);
-  if (!fits) refuse(value, "non-negative whole number");
-  return value.get<std::uint64_t>();
-}
-
-std::optional<time_value> time_of(const nlohmann::ordered_json& value) {
-  if (value.is_null()) return std::nullopt;
-  if (value.is_number_float()) return time_value{rounded_down(value), false};
-  if (!value.is_string()) return time_value{whole_number(value), false};
-  const auto text = value.get<std::string>();
-  try {
-    if (text.starts_with("> ")) return time_value{std::stoll(text.substr(2)), true};
-  } catch (const std::logic_error&) {
-  }
-  refuse(value, "time");
-}
-
-std::string time_text(const nlohmann::ordered_json& value, bool bound) {
-  return time_text(time_of(value), bound);
 }
 
 std::string csv_cell(const nlohmann::ordered_json& value) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,22 +9,18 @@
 
 #include "harness/report/text/escape.hpp"
 #include "harness/report/text/wrap.hpp"
+#include "harness/stored/decode.hpp"
 
 namespace lockmark::report {
 
-// Nanoseconds; if `censored`, a lower bound.
-struct time_value {
-  std::int64_t ns = 0;
-  bool censored = false;
-  bool refused = false;  // a percentile among attempts that were refused before their timeout
-
-  bool operator==(const time_value&) const = default;
-};
+using stored::time_value;
 
 // "853 ns", "12.3 us", "1.2 ms", "1.0 s": three digits, and from 100 on no decimals.
 std::string duration_text(std::int64_t ns);
 // "1.2 ms"; "> 1.0 s" if censored; "refused"; "<= 1.2 ms" as a bound; "-" without a value.
 std::string time_text(const std::optional<time_value>& t, bool bound = false);
+// "-" without a value.
+std::string ns_text(const std::optional<double>& ns);
 // "1,234", "56.7", "0.123".
 std::string rate_text(double per_s);
 // "99.98 %"; only exactly 0 and 1 are shown as "0 %" and "100 %".
@@ -38,15 +33,6 @@ std::string times_text(double factor);
 
 // The first two lines of an error, on one line. The others are a stack trace or compiler output.
 std::string headline_of(std::string_view error);
-
-// A whole number in run.json, or one from 0. Throws json's exception for anything else: converting
-// 1e300, or a negative fraction to a count, would be undefined.
-std::int64_t whole_number(const nlohmann::ordered_json& value);
-std::uint64_t whole_count(const nlohmann::ordered_json& value);
-
-// A time in run.json: a number, "> N", or nothing for null.
-std::optional<time_value> time_of(const nlohmann::ordered_json& value);
-std::string time_text(const nlohmann::ordered_json& value, bool bound = false);
 
 // As a cell of CSV (RFC 4180): in quotes where it must be, empty for null.
 std::string csv_cell(const nlohmann::ordered_json& value);

@@ -36,26 +36,26 @@ TEST(text, times) {
 
 // Times of run.json: a number, "> N" or null, and nothing else.
 TEST(text, times_of_json) {
-  EXPECT_EQ(time_of(json(5)), (time_value{5, false}));
-  EXPECT_EQ(time_of(json("> 5")), (time_value{5, true}));
-  EXPECT_EQ(time_of(json()), std::nullopt);
-  EXPECT_THROW(time_of(json("5")), json::exception);
-  EXPECT_THROW(time_of(json("> x")), json::exception);
-  EXPECT_THROW(time_of(json(true)), json::exception);
+  EXPECT_EQ(stored::decode<std::optional<time_value>>(json(5)), (time_value{5, false}));
+  EXPECT_EQ(stored::decode<std::optional<time_value>>(json("> 5")), (time_value{5, true}));
+  EXPECT_EQ(stored::decode<std::optional<time_value>>(json()), std::nullopt);
+  EXPECT_THROW(stored::decode<std::optional<time_value>>(json("5")), json::exception);
+  EXPECT_THROW(stored::decode<std::optional<time_value>>(json("> x")), json::exception);
+  EXPECT_THROW(stored::decode<std::optional<time_value>>(json(true)), json::exception);
 }
 
 // Numbers that do not fit are refused, not converted.
 TEST(text, numbers_of_json) {
-  EXPECT_EQ(whole_number(json(-5)), -5);
-  EXPECT_EQ(whole_count(json(UINT64_MAX)), UINT64_MAX);
-  EXPECT_EQ(time_of(json(7.9)), (time_value{7, false}));
+  EXPECT_EQ(stored::decode<std::int64_t>(json(-5)), -5);
+  EXPECT_EQ(stored::decode<std::uint64_t>(json(UINT64_MAX)), UINT64_MAX);
+  EXPECT_EQ(stored::decode<std::optional<time_value>>(json(7.9)), (time_value{7, false}));
   for (const json& wrong : {json(1e300), json(0.5), json("5"), json(), json(UINT64_MAX)}) {
-    EXPECT_THROW(whole_number(wrong), json::exception) << wrong;
+    EXPECT_THROW(stored::decode<std::int64_t>(wrong), json::exception) << wrong;
   }
   for (const json& wrong : {json(1e300), json(-5.5), json(-1), json(true)}) {
-    EXPECT_THROW(whole_count(wrong), json::exception) << wrong;
+    EXPECT_THROW(stored::decode<std::uint64_t>(wrong), json::exception) << wrong;
   }
-  EXPECT_THROW(time_of(json(1e300)), json::exception);
+  EXPECT_THROW(stored::decode<std::optional<time_value>>(json(1e300)), json::exception);
 }
 
 // A success rate just below one must not be rounded to it.

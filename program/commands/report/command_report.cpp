@@ -11,7 +11,6 @@
 #include "harness/report/html/page.hpp"
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/run/run_text.hpp"
-#include "harness/report/text/formats.hpp"
 #include "program/commands/report/saved_result.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"
@@ -80,12 +79,10 @@ std::string rendered_as_saved(const report::output& result, const saved_result& 
 std::string junit_of_runs(const std::vector<report::recorded_run>& runs) {
   std::vector<report::test_case> cases;
   for (const report::recorded_run& run : runs) {
-    const auto& words = report::look(run.content, {"run", "arguments"});
-    std::vector<std::string> options;
+    std::vector<std::string> options = run.run.arguments;
     // The first two words are the program and the command.
-    for (std::size_t i = 2; words.is_array() && i < words.size(); ++i) {
-      if (words[i].is_string()) options.push_back(words[i].get<std::string>());
-    }
+    options.erase(options.begin(),
+                  options.begin() + std::min<std::ptrdiff_t>(2, std::ssize(options)));
     cases.push_back(with_junit_names({report::test_case_of(run)}, options).front());
   }
   return report::junit_xml(cases);

@@ -23,7 +23,7 @@ using namespace lockmark::report;
 using json = nlohmann::ordered_json;
 
 const json& real_content() {
-  static const json content = read_run(LOCKMARK_RUN_JSON).content;
+  static const json content = read_run(LOCKMARK_RUN_JSON).content();
   return content;
 }
 
@@ -85,7 +85,7 @@ void tell(Tell report_of) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes{reinterpret_cast<const char*>(data), size};
-  recorded_run run{"run", {}};
+  recorded_run run;
   try {
     run = bytes.starts_with('{') ? run_in(bytes, "run/run.json")
                                  : recorded_run{"run", changed(bytes)};

@@ -85,12 +85,12 @@ duration duration_in(const nlohmann::ordered_json& value, double ms_per_unit) {
 }
 
 std::uint32_t count_in(const nlohmann::ordered_json& value) {
-  return static_cast<std::uint32_t>(report::whole_count(value));
+  return static_cast<std::uint32_t>(stored::decode<std::uint64_t>(value));
 }
 
 // Empty if the field is null, or missing as in older versions.
 std::string optional_text_in(const nlohmann::ordered_json& saved, const char* name) {
-  return report::shown(report::look(saved, {name}), "");
+  return report::shown(stored::member_of(saved, name), "");
 }
 
 case_result case_in(const nlohmann::ordered_json& saved, const std::string& file) {
@@ -167,7 +167,7 @@ audit_result read_audit(std::string_view json_text, const std::string& file) {
     r.lease = duration_in(saved.at("lease_s"), 1000);
     r.session_timeout = duration_in(saved.at("session_timeout_s"), 1000);
     r.is_complete = saved.at("complete");
-    if (report::look(saved, {"seed"}).is_number_unsigned()) r.seed = saved.at("seed");
+    if (stored::member_of(saved, "seed").is_number_unsigned()) r.seed = saved.at("seed");
     for (const auto& note : saved.at("notes")) r.notes.push_back(note.get<std::string>());
     for (const auto& one : saved.at("cases")) r.cases.push_back(case_in(one, file));
   } catch (const nlohmann::ordered_json::exception& e) {

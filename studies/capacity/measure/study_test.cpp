@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/report/testing/rendered.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/model/deployment.hpp"
@@ -422,8 +423,8 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
   stats::quantile_estimate& timed_out = found_.search.probes.front().quantiles.front();
   timed_out.supported = timed_out.value.censored = true;
   report::recorded_run run{"run", report::sample_origin()};
-  run.content["run"]["lock"] = "exec/lock";
-  run.content["provenance"]["lock_options"]["client"] = "src/mine.py";
+  report::edited(run).content["run"]["lock"] = "exec/lock";
+  report::edited(run).content["provenance"]["lock_options"]["client"] = "src/mine.py";
   const report::output result = output_of({study_json(found_, {run})});
   report::expect_same_formats(result, read_output(report::render(result, "json"), "", {}));
   report::expect_in_every_format(result, report::sample_origin_texts());

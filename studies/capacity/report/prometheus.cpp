@@ -7,37 +7,36 @@
 #include <map>
 #include <utility>
 
+#include "studies/capacity/report/saved_study.hpp"
 #include "studies/capacity/search/objective.hpp"
 
 namespace lockmark::metrics {
 namespace {
 
-using report::json;
-using report::look;
+using capacity::saved_search;
+using capacity::saved_step;
+using capacity::saved_study;
 
-void add_step_latency(const json& step, double quantile, const label_list& own,
+void add_step_latency(const saved_step& step, double quantile, const label_list& own,
                       family_builder& out) {
-  for (const json& entry : look(step, {"quantiles_of_last_run"})) {
-    const json& value = look(entry, {"value"});
-    if (report::real_of(look(entry, {"q"})) != quantile || !value.is_object()) continue;
-    const bool was_granted = !report::is_true(look(value, {"at_least"}));
-    out.add(own, was_granted ? report::real_of(look(value, {"s"})) : infinity);
-    return;
+  for (const capacity::saved_percentile& entry : step.quantiles_of_last_run) {
+    if (entry.q != quantile || !entry.value.s) continue;
+    return out.add(own, entry.value.at_least ? infinity : *entry.value.s);
   }
 }
 
-void add_steps(const json& steps, const char* search, double quantile, family_builder& out) {
-  if (!steps.is_array()) return;
+void add_steps(const std::vector<saved_step>& steps, const char* search, double quantile,
+               family_builder& out) {
   for (std::size_t i = steps.size() - std::min(steps.size(), most_steps); i < steps.size(); ++i) {
-    const json& step = steps[i];
+    const saved_step& step = steps[i];
     const label_list own{{"search", search}, {"step", fmt::format("{:03}", i + 1)}};
     out.gauge("lockmark_capacity_step_offered_per_second", "Rate that a search step offered.");
-    out.add(own, report::real_of(look(step, {"rate_per_s"})));
+    out.add(own, step.rate_per_s.value_or(0));
     out.gauge("lockmark_capacity_step_granted_per_second", "Grants per second in a search step.");
-    out.add(own, report::real_of(look(step, {"granted_per_s"})));
+    out.add(own, step.granted_per_s.value_or(0));
     out.gauge("lockmark_capacity_step_verdict",
               "Whether a step met the objectives: 0 passes, 1 undecided, 2 fails.");
-    out.add(own, code_of(text_in(step, "verdict"), {"passes", "unclear", "fails"}));
+    out.add(own, code_of(step.verdict, {"passes", "unclear", "fails"}));
     out.gauge("lockmark_capacity_step_latency_seconds",
               "Latency in a search step: the median, and the percentile of the first "
               "objective.");
@@ -49,69 +48,64 @@ void add_steps(const json& steps, const char* search, double quantile, family_bu
   }
 }
 
-// `found` is a study, or its server_search.
-void add_rates(const json& found, const char* search, family_builder& out) {
+void add_rates(const saved_search& found, const char* search, family_builder& out) {
   const double unknown = std::nan("");
   out.gauge("lockmark_capacity_confirmed_per_second",
             "Highest rate that was confirmed to meet the objectives, or NaN.");
-  out.add({{"search", search}}, number_or(look(found, {"highest_rate_per_s", "value"}), unknown));
+  out.add({{"search", search}}, found.confirmed_per_s().value_or(unknown));
   out.gauge("lockmark_capacity_limit_per_second", "Estimated limit and its 95 % interval, or NaN.");
-  const json& limit = look(found, {"limit_per_s"});
-  out.add({{"search", search}, {"bound", "estimate"}}, number_or(look(limit, {"value"}), unknown));
-  out.add({{"search", search}, {"bound", "low"}}, number_or(look(limit, {"low"}), unknown));
+  const capacity::saved_figure& limit = found.limit_per_s;
+  out.add({{"search", search}, {"bound", "estimate"}}, limit.value.value_or(unknown));
+  out.add({{"search", search}, {"bound", "low"}}, limit.low.value_or(unknown));
   out.add({{"search", search}, {"bound", "high"}},
-          number_or(look(limit, {"high"}), limit.is_object() ? infinity : unknown));
+          limit.high.value_or(limit.value ? infinity : unknown));
 }
 
-void add_study(const json& study, const std::string& name, family_builder& out) {
-  label_list subject =
-      lock_labels(text_in(study, "lock"), text_in(study, "topology"), text_in(study, "scenario"));
+void add_study(const saved_study& study, const std::string& name, family_builder& out) {
+  label_list subject = lock_labels(study.lock, study.topology, study.scenario);
   subject.push_back({"study", name});
   out.set_subject(std::move(subject));
-  if (const json& answer = look(study, {"answer"}); answer.is_object()) {
+  if (study.has_question()) {
     out.gauge("lockmark_capacity_answer",
               "Whether the lock sustains the wanted rate: 0 YES, 1 UNKNOWN, 2 NO.");
-    out.add({}, code_of(text_in(answer, "verdict"), {"YES", "UNKNOWN", "NO"}));
+    out.add({}, code_of(study.answer.verdict, {"YES", "UNKNOWN", "NO"}));
     out.gauge("lockmark_capacity_wanted_per_second", "The wanted rate.");
-    out.add({}, report::real_of(look(study, {"wanted_per_s"})));
+    out.add({}, study.wanted_per_s.value_or(0));
   }
-  const std::string failure = text_in(look(study, {"lock_failure"}), "type");
+  const std::string& failure = study.lock_failure.type;
   out.gauge("lockmark_capacity_verdict",
             "Failure of the lock during the study: 0 none, 3 STUCK, 4 NOT HELD.");
   out.add({}, failure.empty() ? 0 : failure == "stuck" ? 3 : 4);
 
   out.gauge("lockmark_capacity_objective_seconds", "Latency limit of each objective.");
   std::vector<capacity::objective> goals;
-  for (const json& text : look(study, {"objectives"})) {
-    const auto goal = capacity::parse_objective(report::shown(text));
+  for (const std::string& text : study.objectives) {
+    const auto goal = capacity::parse_objective(text);
     if (!goal || std::ranges::count(goals, *goal) > 0) continue;
     goals.push_back(*goal);
-    out.add({{"objective", report::shown(text)}}, static_cast<double>(goal->limit_ns) / 1e9);
+    out.add({{"objective", text}}, static_cast<double>(goal->limit_ns) / 1e9);
   }
   if (goals.empty()) return;
-  for (const auto& [search, found] :
-       {std::pair("job", &study), std::pair("server", &look(study, {"server_search"}))}) {
-    if (!found->is_object()) continue;
+  const auto add_search = [&](const saved_search& found, const char* search) {
     // A lock that failed has no capacity to plan with.
-    const json nothing;
-    add_rates(failure.empty() ? *found : nothing, search, out);
-    add_steps(look(*found, {"probes"}), search, goals.front().quantile, out);
-  }
+    add_rates(failure.empty() ? found : saved_search{}, search, out);
+    add_steps(found.probes, search, goals.front().quantile, out);
+  };
+  add_search(study, "job");
+  if (study.server_search) add_search(*study.server_search, "server");
 }
 
 }  // namespace
 
-void add_capacity(const json& capacity_json, family_builder& out) {
-  const json& listed = look(capacity_json, {"studies"});
+void add_capacity(const stored::json& capacity_json, family_builder& out) {
+  const stored::json& listed = stored::member_of(capacity_json, "studies");
   const std::size_t count = listed.is_array() ? std::min(listed.size(), most_studies) : 1;
   std::map<std::string, int> uses;
   for (std::size_t i = 0; i < count; ++i) {
-    const json& study = listed.is_array() ? listed[i] : capacity_json;
+    const saved_study study = capacity::load_study(listed.is_array() ? listed[i] : capacity_json);
     // A study that has not begun does not know its topology or its client's name yet.
-    const bool has_begun =
-        look(study, {"started_utc"}).is_string() || look(study, {"ended_early"}).is_object();
-    if (!has_begun) continue;
-    std::string name = text_in(study, "name") + " on " + text_in(study, "topology");
+    if (study.origin.started_utc.empty() && !study.ended_early.exit_status) continue;
+    std::string name = study.name + " on " + study.topology;
     if (const int use = ++uses[name]; use > 1) name += fmt::format(" ({})", use);
     add_study(study, name, out);
   }

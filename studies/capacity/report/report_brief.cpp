@@ -13,21 +13,21 @@
 namespace lockmark::capacity {
 namespace {
 
-std::string brief_plan_value(const json& line) {
-  std::string value = with_grouped_digits(text_at(line, "value"));
-  const json& data = look(line, {"data"});
-  if (look(data, {"measured"}) == false) return value + " (calculated)";
-  if (look(data, {"lease_s"}).is_number() && look(data, {"pause_s"}).is_number()) {
-    return fmt::format("{} (covers a pause of {})", value, as_time(look(data, {"pause_s"})));
+std::string brief_plan_value(const saved_plan_line& line) {
+  std::string value = with_grouped_digits(line.value);
+  const auto& data = line.data;
+  if (!data.measured) return value + " (calculated)";
+  if (data.lease_s && data.pause_s) {
+    return fmt::format("{} (covers a pause of {})", value, as_time(data.pause_s));
   }
   return value;
 }
 
 // The settings that a user has to choose, as a table or, to save lines, as a sentence.
-report::sheet_section brief_plan(const json& study, bool is_table) {
+report::sheet_section brief_plan(const saved_study& study, bool is_table) {
   std::string title = "Plan";
   std::vector<std::vector<report::sheet_cell>> rows;
-  for (const json& line : look(study, {"plan"})) {
+  for (const saved_plan_line& line : study.plan) {
     const std::string name = plan_name(line);
     if (name == "wanted rate") {
       title += " for " + brief_plan_value(line);
@@ -48,25 +48,20 @@ report::sheet_section brief_plan(const json& study, bool is_table) {
 }
 
 // One column for each number of clients, and the slowest workloads first.
-report::sheet_section brief_sweep(const json& study) {
+report::sheet_section brief_sweep(const saved_study& study) {
   constexpr std::size_t most_rows = 4;
-  const json& sweep = look(study, {"sweep"});
+  const std::vector<saved_cell>& sweep = study.sweep;
   if (sweep.empty()) return {};
-  const auto clients_of = [](const json& cell) {
-    return report::count_of(look(cell, {"clients"}));
-  };
-  const auto workload = [](const json& cell) {
-    return text_at(cell, "keys") + ", hold " + text_at(cell, "hold");
-  };
-  std::vector<json> cells(sweep.begin(), sweep.end());
-  const auto counts = distinct(cells, clients_of);
+  const auto workload = [](const saved_cell& cell) { return cell.keys + ", hold " + cell.hold; };
+  std::vector<saved_cell> cells = sweep;
+  const auto counts = distinct(cells, &saved_cell::clients);
   std::ranges::stable_sort(
-      cells, {}, [](const json& cell) { return real_of(look(cell, {"granted_per_s", "value"})); });
+      cells, {}, [](const saved_cell& cell) { return cell.granted_per_s.value.value_or(0); });
   std::map<std::pair<std::string, std::uint64_t>, std::string> texts;
-  for (const json& cell : cells) {
-    const json& tps = look(cell, {"granted_per_s"});
-    texts.try_emplace({workload(cell), clients_of(cell)},
-                      is_from_invalid_run(study, tps) ? "INVALID" : as_rate(look(tps, {"value"})));
+  for (const saved_cell& cell : cells) {
+    const saved_figure& tps = cell.granted_per_s;
+    texts.try_emplace({workload(cell), cell.clients},
+                      is_from_invalid_run(study, tps) ? "INVALID" : as_rate(tps.value));
   }
   report::sheet_table table{"", {{"", "TPS with keys", false}}};
   for (const std::uint64_t n : counts) table.columns.push_back({"", counted(n, "client")});
@@ -84,22 +79,24 @@ report::sheet_section brief_sweep(const json& study) {
   return section;
 }
 
-void add_brief_answer(const json& study, report::sheet& to) {
+void add_brief_answer(const saved_study& study, report::sheet& to) {
   std::vector<std::string> lines = summary_of(study, true);
   std::string first = lines.front();
   lines.erase(lines.begin());
   std::erase(lines, workload_of(study));
-  if (verdict_of(study).empty()) {
+  if (!study.has_question()) {
     if (to.verdict.exit_status() != 0) first.insert(0, to.verdict.word() + ": ");
     to.conclusion.add({first, report::text_role::headline, report::tone_of(to.verdict)});
     to.conclusion.add_all(lines, report::text_role::paragraph);
-    add_next_step(look(study, {"unconfirmed"}), to);
+    add_next_step(study.unconfirmed, to);
     return;
   }
   to.sections.back().add_all(lines, report::text_role::paragraph);
   add_answer(study, first, to);
-  add_next_step(look(study, {"answer"}), to);
-  const int status_of_answer = verdict_of(study) == "NO" ? 1 : verdict_of(study) == "YES" ? 0 : 3;
+  add_next_step(study.answer, to);
+  const int status_of_answer = study.answer.verdict == "NO"    ? 1
+                               : study.answer.verdict == "YES" ? 0
+                                                               : 3;
   if (const int status = to.verdict.exit_status(); status != 0 && status != status_of_answer) {
     to.conclusion.add(
         {to.verdict.headline(), report::text_role::headline, report::tone_of(to.verdict)});
@@ -108,29 +105,26 @@ void add_brief_answer(const json& study, report::sheet& to) {
 
 }  // namespace
 
-void add_next_step(const json& answer, report::sheet& to, const std::string& lead) {
-  if (const std::string fix = text_at(answer, "fix"); !fix.empty())
-    to.conclusion.add({lead + ": " + fix});
+void add_next_step(const saved_answer& answer, report::sheet& to, const std::string& lead) {
+  if (!answer.fix.empty()) to.conclusion.add({lead + ": " + answer.fix});
 }
 
-void add_brief_notes(const std::vector<json>& studies, report::sheet& to) {
+void add_brief_notes(const study_list& studies, report::sheet& to) {
   constexpr std::size_t most_notes = 3;
   constexpr std::size_t without_wrapping = 100'000;
   std::string said = report::sheet_terminal(to, without_wrapping);
   // A comparison's table has each answer, which stands for its reason.
-  for (const json& study : studies) said += text_at(look(study, {"answer"}), "reason");
+  for (const saved_study& study : studies) said += study.answer.reason;
   std::vector<std::string> notes;
   const auto add = [&](const std::string& fact, const std::string& sentence) {
     if (fact.empty() || said.find(fact) == std::string::npos) notes.push_back(sentence);
   };
   for (const verdicts::obligation& o : to.verdict.findings())
     add(text_of(o.why), verdicts::sentence_of(o));
-  for (const json& study : studies) {
+  for (const saved_study& study : studies) {
     const std::string whose = studies.size() > 1 ? label_of(study) + ": " : "";
-    for (const json& note : look(study, {"notes"})) {
-      const std::string text = report::shown(note);
-      if (text != "Ended early: " + text_at(look(study, {"ended_early"}), "why") + ".")
-        add(text, whose + text);
+    for (const std::string& note : study.notes) {
+      if (note != "Ended early: " + study.ended_early.why + ".") add(note, whose + note);
     }
   }
   if (notes.size() > most_notes) {
@@ -142,13 +136,13 @@ void add_brief_notes(const std::vector<json>& studies, report::sheet& to) {
   to.lists_findings = false;
 }
 
-void fill_brief_study(const json& study, report::sheet& to) {
+void fill_brief_study(const saved_study& study, report::sheet& to) {
   // The command describes a trace before it starts.
-  const std::ptrdiff_t most_lines = look(study, {"trace"}).is_object() ? 15 : 19;
+  const std::ptrdiff_t most_lines = study.trace.rate_per_s ? 15 : 19;
   to.sections = {brief_plan(study, true), brief_sweep(study), {}};
   if (!workload_of(study).empty()) to.sections.back().add({workload_of(study)});
   add_brief_answer(study, to);
-  add_brief_notes(std::vector<json>(1, study), to);
+  add_brief_notes({study}, to);
   if (std::ranges::count(report::sheet_terminal(to, to.width), '\n') > most_lines) {
     to.sections.front() = brief_plan(study, false);
   }

@@ -8,6 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/report/provenance.hpp"
+#include "harness/report/text/formats.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
@@ -18,21 +19,16 @@
 namespace lockmark::capacity {
 namespace {
 
-using study_list = std::vector<json>;
-
 // Two targets of one kind have the same topology, but not the same address.
-std::string row_label(const study_list& studies, const json& study) {
+std::string row_label(const study_list& studies, const saved_study& study) {
   std::string label = label_of(study);
   if (std::ranges::count(studies, label, label_of) == 1) return label;
-  return text_at(study, "name") + " on " + text_at(study, "target");
+  return study.name + " on " + study.target;
 }
 
-const json& plan_data(const json& study, const char* line_name, const char* field) {
-  static const json none;
-  for (const json& line : look(study, {"plan"})) {
-    if (text_at(line, "name") == line_name) return look(line, {"data", field});
-  }
-  return none;
+saved_plan_line::values plan_data(const saved_study& study, const char* line_name) {
+  const auto line = std::ranges::find(study.plan, line_name, &saved_plan_line::name);
+  return line == study.plan.end() ? saved_plan_line::values{} : line->data;
 }
 
 // "YES for a. NO for b and c."
@@ -40,8 +36,8 @@ std::string verdicts_text(const study_list& studies, std::size_t most_named) {
   std::vector<std::string> parts;
   for (const char* verdict : {"YES", "NO", "UNKNOWN"}) {
     std::vector<std::string> labels;
-    for (const json& study : studies) {
-      if (verdict_of(study) == verdict) labels.push_back(row_label(studies, study));
+    for (const saved_study& study : studies) {
+      if (study.answer.verdict == verdict) labels.push_back(row_label(studies, study));
     }
     if (labels.size() > most_named) labels = {counted(labels.size(), "lock")};
     if (!labels.empty()) parts.push_back(fmt::format("{} for {}.", verdict, joined(labels)));
@@ -49,20 +45,16 @@ std::string verdicts_text(const study_list& studies, std::size_t most_named) {
   return joined(parts, {}, " ");
 }
 
-std::string answer_part(const json& study, const char* part) {
-  return text_at(look(study, {"answer"}), part);
-}
-
 // Empty unless all studies agree.
-std::string common_part(const study_list& studies, const char* part) {
-  const auto texts = distinct(studies, [part](const json& s) { return answer_part(s, part); });
+std::string common_reason(const study_list& studies) {
+  const auto texts = distinct(studies, [](const saved_study& s) { return s.answer.reason; });
   return texts.size() == 1 ? texts.front() : "";
 }
 
 void add_common_answer(const study_list& studies, report::sheet& to) {
-  const json& first = studies.front();
-  const std::string reason = common_part(studies, "reason");
-  const bool has_question = !verdict_of(first).empty();
+  const saved_study& first = studies.front();
+  const std::string reason = common_reason(studies);
+  const bool has_question = first.has_question();
   if (has_question) {
     add_answer(
         first,
@@ -71,25 +63,25 @@ void add_common_answer(const study_list& studies, report::sheet& to) {
         to);
   } else {
     to.conclusion.add(
-        {fmt::format("The highest rates with {}.", list_at(first, "objectives", " and ")),
+        {fmt::format("The highest rates with {}.", joined(first.objectives, {}, " and ")),
          report::text_role::headline});
   }
 }
 
 void add_answers(const study_list& studies, report::sheet& to) {
-  const std::string reason = common_part(studies, "reason");
-  const bool has_question = !verdict_of(studies.front()).empty();
+  const std::string reason = common_reason(studies);
+  const bool has_question = studies.front().has_question();
   add_common_answer(studies, to);
   to.conclusion.add({workload_of(studies.front())});
-  for (const json& study : studies) {
+  for (const saved_study& study : studies) {
     std::vector<std::string> parts;
     if (has_question) {
-      parts = {reason.empty() ? answer_part(study, "reason") : "", answer_part(study, "fix")};
-    } else if (!look(study, {"highest_rate_per_s"}).is_object()) {
+      parts = {reason.empty() ? study.answer.reason : "", study.answer.fix};
+    } else if (!study.confirmed_per_s()) {
       parts = summary_of(study);
       std::erase(parts, workload_of(study));
     }
-    for (const json& note : look(study, {"notes"})) parts.push_back(report::shown(note));
+    for (const std::string& note : study.notes) parts.push_back(note);
     std::erase(parts, "");
     if (parts.empty()) continue;
     const std::string label = row_label(studies, study);
@@ -99,14 +91,14 @@ void add_answers(const study_list& studies, report::sheet& to) {
   }
 }
 
-std::string cause_text(const json& study) {
-  std::string cause = text_at(study, "limited_by");
+std::string cause_text(const saved_study& study) {
+  std::string cause = study.limited_by;
   std::ranges::replace(cause, '_', ' ');
   return cause == "unknown" ? "-" : cause;
 }
 
 report::sheet_table comparison_table(const study_list& studies) {
-  const bool has_question = !verdict_of(studies.front()).empty();
+  const bool has_question = studies.front().has_question();
   report::sheet_table table{
       .title = "",
       .columns = {{"", "lock", false}, {"", "sustains"}, {"", "limit"}, {"", "limited by", false}},
@@ -118,23 +110,22 @@ report::sheet_table comparison_table(const study_list& studies) {
     table.columns.push_back({"", "per server"});
     table.columns.push_back({"", "servers"});
   }
-  for (const json& study : studies) {
-    const json& limit = look(study, {"limit_per_s"});
+  for (const saved_study& study : studies) {
+    const saved_figure& limit = study.limit_per_s;
     std::vector<report::sheet_cell>& cells = table.rows.emplace_back();
     cells = {{row_label(studies, study)},
-             {as_rate_with_unit(look(study, {"highest_rate_per_s", "value"}))},
-             {.text = as_rate_with_unit(look(limit, {"value"})),
-              .range = limit.is_object() ? " (" + low_to_high(limit, as_rate) + ")" : ""},
+             {as_rate_with_unit(study.confirmed_per_s())},
+             {.text = as_rate_with_unit(limit.value),
+              .range = limit.value ? " (" + low_to_high(limit, as_rate) + ")" : ""},
              {cause_text(study)}};
     if (!has_question) continue;
-    const char* const servers = "servers like this one";
     const report::tone shade = report::tone_of(verdicts::conclude(ledger_of(study, studies)));
-    cells.insert(cells.begin() + 1, {verdict_of(study), shade, verdict_of(study)});
-    cells.push_back({report::shown(plan_data(study, "shards of the lock", "shards"), "-")});
-    const json& each = plan_data(study, servers, "confirmed_server_per_s");
-    const bool is_bound = each.is_number() && plan_data(study, servers, "servers").is_null();
-    cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(each)});
-    cells.push_back({report::shown(plan_data(study, servers, "servers"), "-")});
+    cells.insert(cells.begin() + 1, {study.answer.verdict, shade, study.answer.verdict});
+    cells.push_back({report::shown(plan_data(study, "shards of the lock").shards, "-")});
+    const saved_plan_line::values plan = plan_data(study, "servers like this one");
+    const bool is_bound = plan.confirmed_server_per_s && plan.servers.is_null();
+    cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(plan.confirmed_server_per_s)});
+    cells.push_back({report::shown(plan.servers, "-")});
   }
   return table;
 }
@@ -146,18 +137,15 @@ void remove_column(const char* name, report::sheet_table& from) {
   from.columns.erase(column);
 }
 
-double sustained_per_s(const json& study) {
-  return look(study, {"lock_failure"}).is_object()
-             ? 0
-             : real_of(look(study, {"highest_rate_per_s", "value"}));
+double sustained_per_s(const saved_study& study) {
+  return study.has_lock_failed() ? 0 : study.confirmed_per_s().value_or(0);
 }
 
 study_list worst_first(const study_list& studies) {
   study_list sorted = studies;
-  std::ranges::stable_sort(sorted, {}, [&studies](const json& study) {
-    return std::tuple(!look(study, {"lock_failure"}).is_object(),
-                      verdicts::conclude(ledger_of(study, studies)).is(),
-                      verdict_of(study) == "YES", sustained_per_s(study));
+  std::ranges::stable_sort(sorted, {}, [&studies](const saved_study& study) {
+    return std::tuple(!study.has_lock_failed(), verdicts::conclude(ledger_of(study, studies)).is(),
+                      study.answer.verdict == "YES", sustained_per_s(study));
   });
   return sorted;
 }
@@ -165,8 +153,8 @@ study_list worst_first(const study_list& studies) {
 void fill_brief_comparison(const study_list& studies, report::sheet& to) {
   constexpr std::size_t most_rows = 8;
   const study_list sorted = worst_first(studies);
-  const json& worst = sorted.front();
-  const bool has_question = !verdict_of(worst).empty();
+  const saved_study& worst = sorted.front();
+  const bool has_question = worst.has_question();
   report::sheet_table table = comparison_table(sorted);
   if (has_question) {
     remove_column("limit", table);
@@ -181,12 +169,12 @@ void fill_brief_comparison(const study_list& studies, report::sheet& to) {
   to.add_section().add({workload_of(worst)});
   if (has_question) {
     add_common_answer(studies, to);
-    if (common_part(studies, "reason").empty()) {
-      to.conclusion.add({row_label(studies, worst) + ": " + answer_part(worst, "reason")});
+    if (common_reason(studies).empty()) {
+      to.conclusion.add({row_label(studies, worst) + ": " + worst.answer.reason});
     }
-    add_next_step(look(worst, {"answer"}), to, "Next, for " + row_label(studies, worst));
+    add_next_step(worst.answer, to, "Next, for " + row_label(studies, worst));
   } else {
-    const json& best = *std::ranges::max_element(studies, {}, sustained_per_s);
+    const saved_study& best = *std::ranges::max_element(studies, {}, sustained_per_s);
     const std::string word = to.verdict.exit_status() == 0 ? "" : to.verdict.word() + ". ";
     const std::string lead = sustained_per_s(best) > 0 ? "Highest rate: " : "";
     to.conclusion.add({word + lead + summary_of(best).front(), report::text_role::headline,
@@ -195,14 +183,16 @@ void fill_brief_comparison(const study_list& studies, report::sheet& to) {
   add_brief_notes(sorted, to);
 }
 
-// `part` is the field of a study that has the search, or null for the study's first search.
-void add_curves(const study_list& studies, const char* part, const char* of, report::sheet& to) {
-  const std::string percentile = objective_series(studies.front(), json()).name;
+void add_curves(const study_list& studies, bool of_server, report::sheet& to) {
+  const char* const of = of_server ? ", with keys that do not contend" : "";
+  const std::string percentile = objective_series(studies.front(), {}).name;
   report::sheet_chart chart =
       latency_chart(fmt::format("{} latency by request rate{}", percentile, of), studies.front());
   bool has_points = false;
-  for (const json& study : studies) {
-    chart.series.push_back(objective_series(study, part == nullptr ? study : look(study, {part})));
+  for (const saved_study& study : studies) {
+    const saved_search search =
+        of_server ? study.server_search.value_or(saved_search{}) : saved_search{study};
+    chart.series.push_back(objective_series(study, search));
     chart.series.back().name = row_label(studies, study);
     has_points = has_points || !chart.series.back().points.empty();
   }
@@ -213,21 +203,19 @@ void add_curves(const study_list& studies, const char* part, const char* of, rep
 
 void fill_comparison(const study_list& studies, report::sheet& to) {
   if (to.is_brief) return fill_brief_comparison(studies, to);
-  to.title = "Capacity for " + text_at(studies.front(), "scenario");
+  to.title = "Capacity for " + studies.front().scenario;
   to.starts_with_conclusion = true;
   add_answers(studies, to);
   to.add_section().add_table(comparison_table(studies));
-  add_curves(studies, nullptr, "", to);
+  add_curves(studies, false, to);
   std::vector<report::provenance> origins;
-  for (const json& study : studies) {
-    to.method.push_back(text_at(study, "name") + ": " + setup_of(study));
-    origins.push_back(report::provenance_of_fields(study));
+  for (const saved_study& study : studies) {
+    to.method.push_back(study.name + ": " + setup_of(study));
+    origins.push_back(study.origin);
   }
   to.add_method(report::provenance_lines(report::combined(origins)));
-  if (to.made_for != report::medium::terminal) {
-    add_curves(studies, "server_search", ", with keys that do not contend", to);
-  }
-  for (const json& study : studies) add_details(study, row_label(studies, study) + ": ", to);
+  if (to.made_for != report::medium::terminal) add_curves(studies, true, to);
+  for (const saved_study& study : studies) add_details(study, row_label(studies, study) + ": ", to);
 }
 
 }  // namespace lockmark::capacity

@@ -7,7 +7,6 @@
 #include "harness/report/data/record.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"
@@ -20,13 +19,14 @@ namespace lockmark::capacity {
 namespace {
 
 using report::record;
+using stored::encode;
 
 // For a study without runs. The job is YAML as lockmark prints it.
-std::string name_in_job(const json& study) {
+std::string name_in_job(const saved_study& study) {
   constexpr std::string_view option = "\n  client: ";
   report::row lock;
-  lock.lock = study.at("lock");
-  const std::string job = report::shown(look(study, {"job"}), "");
+  lock.lock = study.lock;
+  const std::string& job = study.job;
   if (const std::size_t at = job.find(option); at != std::string::npos) {
     const std::size_t first = at + option.size();
     lock.client_file = job.substr(first, job.find('\n', first) - first);
@@ -47,8 +47,8 @@ json lock_checks_of(const std::vector<report::recorded_run>& runs) {
   using verdicts::kind;
   verdicts::ledger all;
   for (const report::recorded_run& run : runs) {
-    if (look(run.content, {"run", "complete"}) != true) continue;
-    all.add(report::from_content(run, verdicts::ledger_of_run)
+    if (!run.run.complete) continue;
+    all.add(verdicts::ledger_of_run(run)
                 .only({kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors,
                        kind::advisory})
                 .where(std::not_fn(is_sign_of_overload)));
@@ -59,145 +59,136 @@ json lock_checks_of(const std::vector<report::recorded_run>& runs) {
 // Adds the fields that come from the runs, unless the study has them.
 void add_run_fields(const std::vector<report::recorded_run>& runs, json& study) {
   if (study.contains("name")) return;
+  const saved_study saved = load_study(study);
   std::string name;
   std::vector<report::provenance> origins;
   study["lock_failure"] = nullptr;
   for (const report::recorded_run& run : runs) {
-    const bool is_violated = report::count_of(look(run.content, {"verdict", "violations"})) > 0;
-    if (is_violated || report::is_true(look(run.content, {"verdict", "stuck"}))) {
+    const bool is_violated = run.violations() > 0;
+    if (is_violated || run.verdict.stuck) {
       study["lock_failure"] = {{"type", is_violated ? "violation" : "stuck"},
                                {"message", report::verdict_sentence(run)}};
     }
-    origins.push_back(report::provenance_of_run(run.content));
+    origins.push_back(report::provenance_of_run(run));
     // A run that ended early may lack the client's label.
-    const bool is_labeled = look(run.content, {"provenance", "server", "client.label"}).is_string();
-    if (look(run.content, {"run", "lock"}) == study.at("lock") && (name.empty() || is_labeled)) {
+    const bool is_labeled = !stored::value_named(run.provenance.server, "client.label").empty();
+    if (run.run.lock == saved.lock && (name.empty() || is_labeled)) {
       name = report::name_of_lock(run);
     }
   }
-  study["name"] = name.empty() ? name_in_job(study) : name;
+  study["name"] = name.empty() ? name_in_job(saved) : name;
   report::set_fields(report::provenance_fields(report::combined(origins)), study);
 }
 
-void check_fields(const json& study, const std::string& file) {
-  for (const char* name : {"lock", "topology"}) {
-    if (!look(study, {name}).is_string())
-      report::refuse_result(file, std::string(name) + " is not text");
-  }
-  for (const char* name : {"objectives", "probes", "model", "sweep", "scaling", "plan", "notes"}) {
-    if (!look(study, {name}).is_array())
-      report::refuse_result(file, std::string(name) + " is not a list");
-  }
-  const json& rate = look(study, {"highest_rate_per_s"});
-  if (!rate.is_null() && !look(rate, {"value"}).is_number()) {
-    report::refuse_result(file, "highest_rate_per_s has no value");
-  }
+void check_fields(const json& content, const std::string& file) {
+  saved_study study;
   try {
-    verdicts::read_obligations(look(study, {"lock_checks"}));
+    study = load_study(content);
   } catch (const json::exception& e) {
     report::refuse_result(file, e.what());
   }
-  if (study.at("objectives").empty()) report::refuse_result(file, "it has no objective");
-  for (const json& text : study.at("objectives")) {
-    const auto parsed = parse_objective(report::shown(text));
+  if (study.lock.empty()) report::refuse_result(file, "it has no lock");
+  if (study.objectives.empty()) report::refuse_result(file, "it has no objective");
+  for (const std::string& text : study.objectives) {
+    const auto parsed = parse_objective(text);
     if (!parsed) report::refuse_result(file, parsed.error().sentence);
   }
 }
 
-// `kind` is "result", "step", "server_step" or "sweep". `values` has the fields that apply to that
-// kind.
-record study_record(const json& study, const char* kind, const json& values) {
-  record fields{{"kind", kind}};
-  for (const char* name : {"lock", "name", "topology", "scenario", "objectives"}) {
-    fields.emplace_back(name, look(study, {name}));
-  }
-  for (const char* name : {"clients", "keys", "hold", "phase", "verdict", "rate_per_s", "low_per_s",
-                           "high_per_s", "estimated_limit_per_s", "granted_per_s", "granted_share",
-                           "quantile", "quantile_s", "late_share", "runs"}) {
-    fields.emplace_back(name, look(values, {name}));
-  }
-  report::append_fields(report::provenance_fields(report::provenance_of_fields(study)), fields);
-  for (const char* name :
-       {"answer", "wanted_per_s", "limit_low_per_s", "limited_by", "shards", "servers"}) {
-    fields.emplace_back(name, look(values, {name}));
-  }
+// `kind` is "result", "step", "server_step" or "sweep". `values` has the columns that apply to it.
+record study_record(const saved_study& study, const char* kind, const record& values) {
+  record fields{{"kind", kind},
+                {"lock", study.lock},
+                {"name", study.name},
+                {"topology", study.topology},
+                {"scenario", study.scenario},
+                {"objectives", study.objectives}};
+  const auto add = [&](std::initializer_list<std::string_view> columns) {
+    for (const std::string_view name : columns) {
+      const auto found = std::ranges::find(values, name, &record::value_type::first);
+      fields.emplace_back(name, found == values.end() ? json() : found->second);
+    }
+  };
+  add({"clients", "keys", "hold", "phase", "verdict", "rate_per_s", "low_per_s", "high_per_s",
+       "estimated_limit_per_s", "granted_per_s", "granted_share", "quantile", "quantile_s",
+       "late_share", "runs"});
+  report::append_fields(report::provenance_fields(study.origin), fields);
+  add({"answer", "wanted_per_s", "limit_low_per_s", "limited_by", "shards", "servers"});
   return fields;
 }
 
-json first_of(const json& list) {
-  return list.is_array() && !list.empty() ? list.front() : list;
-}
-
-record result_record(const json& study) {
-  const json& rate = look(study, {"highest_rate_per_s"});
-  const json& failure = look(study, {"lock_failure", "type"});
-  json result{
-      {"clients", look(study, {"clients"})},
-      {"verdict",
-       failure.is_string() ? failure : json(rate.is_object() ? "confirmed" : "not confirmed")},
-      {"rate_per_s", look(rate, {"value"})},
-      {"low_per_s", look(rate, {"low"})},
-      {"high_per_s", look(rate, {"high"})},
-      {"estimated_limit_per_s", look(study, {"estimated_limit_per_s"})},
-      {"runs", look(rate, {"runs"})},
-      {"answer", look(study, {"answer", "verdict"})},
-      {"wanted_per_s", look(study, {"wanted_per_s"})},
-      {"limit_low_per_s", look(study, {"limit_per_s", "low"})},
-      {"limited_by", look(study, {"limited_by"})}};
-  for (const json& line : study.at("plan")) {
-    for (const char* name : {"shards", "servers"}) {
-      if (const json& count = look(line, {"data", name}); count.is_number()) result[name] = count;
-    }
+record result_record(const saved_study& study) {
+  const saved_figure& rate = study.highest_rate_per_s;
+  const char* const confirmed = rate.value ? "confirmed" : "not confirmed";
+  record result{{"clients", encode(study.clients)},
+                {"verdict", study.has_lock_failed() ? study.lock_failure.type : confirmed},
+                {"rate_per_s", encode(rate.value)},
+                {"low_per_s", encode(rate.low)},
+                {"high_per_s", encode(rate.high)},
+                {"estimated_limit_per_s", encode(study.estimated_limit_per_s)},
+                {"runs", rate.runs},
+                {"answer", study.answer.verdict},
+                {"wanted_per_s", encode(study.wanted_per_s)},
+                {"limit_low_per_s", encode(study.limit_per_s.low)},
+                {"limited_by", study.limited_by}};
+  for (const saved_plan_line& line : study.plan) {
+    if (line.data.shards.is_number()) result.emplace_back("shards", line.data.shards);
+    if (line.data.servers.is_number()) result.emplace_back("servers", line.data.servers);
   }
   return study_record(study, "result", result);
 }
 
-void add_step_records(const json& study, const json& search, const char* kind,
+void add_step_records(const saved_study& study, const saved_search& search, const char* kind,
                       std::vector<record>& records) {
-  for (json step : look(search, {"probes"})) {
-    if (!step.is_object()) continue;
-    const json quantile = first_of(look(step, {"quantiles_of_last_run"}));
-    const json late = first_of(look(step, {"late"}));
-    step["clients"] = look(search, {"clients"});
-    step["quantile"] = look(quantile, {"q"});
-    const json& time = look(quantile, {"value", "s"});
-    step["quantile_s"] =
-        report::is_true(look(quantile, {"value", "at_least"})) ? json("> " + time.dump()) : time;
-    step["late_share"] = look(late, {"share"});
-    records.push_back(study_record(study, kind, step));
+  for (const saved_step& step : search.probes) {
+    record values{{"clients", encode(search.clients)},
+                  {"phase", step.phase},
+                  {"verdict", step.verdict},
+                  {"rate_per_s", encode(step.rate_per_s)},
+                  {"granted_per_s", encode(step.granted_per_s)},
+                  {"granted_share", encode(step.granted_share)},
+                  {"runs", step.runs}};
+    if (!step.late.empty()) values.emplace_back("late_share", encode(step.late.front().share));
+    if (!step.quantiles_of_last_run.empty()) {
+      const saved_percentile& first = step.quantiles_of_last_run.front();
+      const json time = encode(first.value.s);
+      values.emplace_back("quantile", encode(first.q));
+      values.emplace_back("quantile_s", first.value.at_least ? json("> " + time.dump()) : time);
+    }
+    records.push_back(study_record(study, kind, values));
   }
 }
 
-void add_records(const json& study, std::vector<record>& records) {
+void add_records(const saved_study& study, std::vector<record>& records) {
   records.push_back(result_record(study));
   add_step_records(study, study, "step", records);
-  add_step_records(study, look(study, {"server_search"}), "server_step", records);
-  for (json cell : study.at("sweep")) {
-    if (!cell.is_object()) continue;
-    const json granted = look(cell, {"granted_per_s"});
-    cell["granted_per_s"] = look(granted, {"value"});
-    cell["low_per_s"] = look(granted, {"low"});
-    cell["high_per_s"] = look(granted, {"high"});
-    cell["runs"] = look(granted, {"runs"});
-    records.push_back(study_record(study, "sweep", cell));
+  if (study.server_search) add_step_records(study, *study.server_search, "server_step", records);
+  for (const saved_cell& cell : study.sweep) {
+    const saved_figure& tps = cell.granted_per_s;
+    records.push_back(study_record(study, "sweep",
+                                   {{"clients", cell.clients},
+                                    {"keys", cell.keys},
+                                    {"hold", cell.hold},
+                                    {"granted_per_s", encode(tps.value)},
+                                    {"low_per_s", encode(tps.low)},
+                                    {"high_per_s", encode(tps.high)},
+                                    {"runs", tps.runs}}));
   }
 }
 
-report::test_case study_case(const json& study, const verdicts::verdict& v) {
+report::test_case study_case(const saved_study& study, const verdicts::verdict& v) {
   const std::vector<std::string> summary = summary_of(study);
   report::test_case c;
-  c.scenario = "capacity " + text_at(study, "scenario");
+  c.scenario = "capacity " + study.scenario;
   c.name = label_of(study);
   c.report = joined(summary, {}, "\n") + "\n";
-  report::add_provenance(report::provenance_of_fields(study), c);
+  report::add_provenance(study.origin, c);
   const bool is_about_rate =
       v.type() == "capacity" || v.type() == "no_rate" || v.type() == "inconclusive";
   report::set_result(c, v, is_about_rate ? summary.front() : "");
-  const json& rate = look(study, {"highest_rate_per_s", "value"});
-  if (v.exit_status() == 0 && !rate.is_null())
-    c.properties.emplace_back("highest_rate_per_s", rate.dump());
-  if (const std::string answer = verdict_of(study); !answer.empty())
-    c.properties.emplace_back("answer", answer);
+  if (v.exit_status() == 0 && study.confirmed_per_s())
+    c.properties.emplace_back("highest_rate_per_s", encode(study.confirmed_per_s()).dump());
+  if (study.has_question()) c.properties.emplace_back("answer", study.answer.verdict);
   return c;
 }
 
@@ -211,24 +202,26 @@ std::string single_document(json study, const verdicts::verdict& v) {
 
 // `saved` is the document that the studies were read from; empty for new ones.
 report::output studies_output(std::vector<json> content, std::string saved) {
-  const auto studies = std::make_shared<const std::vector<json>>(std::move(content));
+  const auto studies = std::make_shared<study_list>();
+  for (const json& study : content) studies->push_back(load_study(study));
   const auto fill = [studies](report::sheet& to) {
     to.has_headline = to.lists_findings = true;
     studies->size() == 1 ? fill_study(studies->front(), to) : fill_comparison(*studies, to);
   };
-  const auto document = [studies, saved = std::move(saved)](const verdicts::verdict& v) {
+  const auto document = [content = std::move(content),
+                         saved = std::move(saved)](const verdicts::verdict& v) {
     if (!saved.empty()) return saved;
-    if (studies->size() == 1) return single_document(studies->front(), v);
+    if (content.size() == 1) return single_document(content.front(), v);
     return report::json_document(
-        {{"capacity_schema_version", schema_version}, {"studies", *studies}}, v);
+        {{"capacity_schema_version", schema_version}, {"studies", content}}, v);
   };
   const auto table = [studies](const verdicts::verdict& v) {
     std::vector<record> records;
-    for (const json& study : *studies) add_records(study, records);
+    for (const saved_study& study : *studies) add_records(study, records);
     return report::csv_document(records.front(), records, v);
   };
   report::output result{.fill = fill, .json = document, .csv = table};
-  for (const json& study : *studies) {
+  for (const saved_study& study : *studies) {
     const verdicts::ledger found = ledger_of(study, *studies);
     result.cases.push_back(study_case(study, verdicts::conclude(found)));
     result.obligations.add(found, studies->size() == 1 ? "" : label_of(study));
@@ -252,7 +245,7 @@ report::output output_of(const std::vector<json>& studies) {
 
 std::vector<json> read_studies(std::string_view json_text, const std::string& file) {
   json all = report::parse_result(json_text, file, "capacity_schema_version", "a capacity.json");
-  const json& listed = look(all, {"studies"});
+  const json& listed = stored::member_of(all, "studies");
   if (!listed.is_null() && (!listed.is_array() || listed.empty())) {
     report::refuse_result(file, "studies is not a list of studies");
   }

@@ -1,6 +1,8 @@
-#include "studies/capacity/report/json_text.hpp"
+#include "studies/capacity/report/saved_study.hpp"
 
 #include <fmt/format.h>
+
+#include <cmath>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -9,37 +11,46 @@
 
 namespace lockmark::capacity {
 
-std::string as_time(const json& s) {
-  return s.is_number() ? seconds_text(real_of(s)) : "-";
+saved_study load_study(const json& content) {
+  auto study = stored::decode<saved_study>(content);
+  static_cast<saved_search&>(study) = stored::decode<saved_search>(content);
+  study.origin = stored::decode<report::provenance>(content);
+  return study;
 }
 
-std::string as_rate(const json& per_s) {
-  return per_s.is_number() ? report::rate_text(real_of(per_s)) : "-";
+std::string as_time(const number& s) {
+  return s ? seconds_text(*s) : "-";
 }
 
-std::string as_rate_with_unit(const json& per_s) {
-  return per_s.is_number() ? per_second_text(real_of(per_s)) : "-";
+std::string as_rate(const number& per_s) {
+  return per_s ? report::rate_text(*per_s) : "-";
 }
 
-std::string as_late_share(const json& share) {
-  return share.is_number() ? percent_text(real_of(share)) : "-";
+std::string as_rate_with_unit(const number& per_s) {
+  return per_s ? per_second_text(*per_s) : "-";
 }
 
-std::string as_error(const json& share) {
-  return share.is_number() ? report::ratio_change_text(1 + real_of(share)) : "-";
+std::string as_late_share(const number& share) {
+  return share ? percent_text(*share) : "-";
 }
 
-std::string as_digits(const json& value, int digits) {
-  return value.is_number() ? fmt::format("{:.{}g}", real_of(value), digits) : "-";
+std::string as_whole_number(const number& value) {
+  // Adding zero turns -0 into 0.
+  return value ? with_separators(fmt::format("{:.0f}", std::round(*value) + 0.0)) : "-";
 }
 
-std::string as_quantile_time(const json& time) {
-  if (is_true(look(time, {"refused"}))) {
-    const json& of_grants = look(time, {"of_grants_s"});
-    return of_grants.is_null() ? "refused"
-                               : fmt::format("refused (grants: {})", as_time(of_grants));
-  }
-  return (is_true(look(time, {"at_least"})) ? "> " : "") + as_time(look(time, {"s"}));
+std::string as_error(const number& share) {
+  return share ? report::ratio_change_text(1 + *share) : "-";
+}
+
+std::string as_digits(const number& value, int digits) {
+  return value ? fmt::format("{:.{}g}", *value, digits) : "-";
+}
+
+std::string as_quantile_time(const saved_percentile::time& time) {
+  if (!time.refused) return (time.at_least ? "> " : "") + as_time(time.s);
+  return time.of_grants_s ? fmt::format("refused (grants: {})", as_time(time.of_grants_s))
+                          : "refused";
 }
 
 std::string with_grouped_digits(std::string_view text) {
@@ -50,26 +61,13 @@ std::string with_grouped_digits(std::string_view text) {
   return joined(split(text, ' '), grouped, " ");
 }
 
-std::string text_at(const json& object, const char* name) {
-  return report::shown(look(object, {name}), "");
+std::string low_to_high(const saved_figure& figure, number_format format) {
+  return format(figure.low) + " to " + format(figure.high);
 }
 
-std::string low_to_high(const json& figure, number_format format) {
-  return format(look(figure, {"low"})) + " to " + format(look(figure, {"high"}));
-}
-
-std::string with_interval(const json& figure, number_format format, const char* name) {
-  const json& value = look(figure, {name});
-  return value.is_null() ? "-" : fmt::format("{} ({})", format(value), low_to_high(figure, format));
-}
-
-std::string list_at(const json& object, const char* name, std::string_view between) {
-  return joined(look(object, {name}), [](const json& one) { return report::shown(one); }, between);
-}
-
-const json& element_at(const json& list, std::size_t index) {
-  static const json none;
-  return list.is_array() && index < list.size() ? list[index] : none;
+std::string with_interval(const saved_figure& figure, number_format format) {
+  if (!figure.value) return "-";
+  return fmt::format("{} ({})", format(figure.value), low_to_high(figure, format));
 }
 
 }  // namespace lockmark::capacity

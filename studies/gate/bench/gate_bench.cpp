@@ -10,7 +10,6 @@
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
-#include "harness/report/text/formats.hpp"
 #include "runner/execution/resource.hpp"
 #include "runner/servers/any_server.hpp"
 #include "studies/gate/evidence/metrics.hpp"
@@ -163,7 +162,7 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
   report::recorded_run done = side.process->measure(plan_.seed + pair, show);
   runner_.clear_progress();
   runner_.add(block, done);
-  for (const message& change : report::cluster_messages(done.content)) {
+  for (const message& change : report::cluster_messages(done)) {
     notes_.push_back(fmt::format("the {}'s run {} may distort the comparison: {}", side.what.name,
                                  done.name, text_of(change)));
   }
@@ -228,7 +227,7 @@ bool gate_bench::fails_by_hangs(const report::recorded_run& hung) {
 bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) {
   const report::row summary = report::row_of(run);
   const std::string whose = fmt::format("the {}'s run {}", side.what.name, run.name);
-  if (runner::is_interrupted() || run.content.at("run").at("status") == "interrupted") {
+  if (runner::is_interrupted() || run.run.status == "interrupted") {
     spoiled_ = interrupted_text;
     return true;
   }
@@ -236,8 +235,8 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
   // Repeating a run must not hide a violation.
   const bool is_candidate = &side == &candidate_;
   if (outcome_.started_utc.empty()) {
-    outcome_.started_utc = run.content.at("run").at("started_utc").get<std::string>();
-    outcome_.provenance = run.content.at("provenance");
+    outcome_.started_utc = run.run.started_utc;
+    outcome_.provenance = run.content().at("provenance");
   }
   const bool is_no_lock = summary.stuck() || report::has_failed_probe(run);
   if (gate::has_hung_client(run) && !summary.failed() && !is_no_lock) {
@@ -257,8 +256,7 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
     spoiled_ = *failure;
     return candidate_failed_ = true;
   }
-  const bool has_many_errors =
-      report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
+  const bool has_many_errors = run.verdict.errors.many;
   if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run) &&
       !is_overwhelmed(run, side) && !is_swamped(run, side)) {
     spoiled_ = fmt::format("{} is INVALID: {}", whose, gate::reasons_of(run));
@@ -301,7 +299,6 @@ report::recorded_run gate_bench::run_candidate(std::uint64_t attempt) {
 // runs. Nothing if that fails too, or after an interrupt. In the first pair, too few attempts are
 // no accident: throws usage_error.
 std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
-  const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
   const bool is_candidate = &side == &candidate_;
   std::uint64_t with_many_errors = 0;
   std::uint64_t swamped = 0;
@@ -314,7 +311,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     is_candidate ? checks_.see_candidate(done) : checks_.see_baseline(done);
     if (ends_session(done, side)) return std::nullopt;
     const report::row summary = report::row_of(done);
-    const bool has_many_errors = done.content.value(many_errors, false);
+    const bool has_many_errors = done.verdict.errors.many;
     if (has_many_errors) ++with_many_errors;
     if (is_swamped(done, side)) ++swamped;
     was_invalid = is_invalid(done, side);

@@ -7,7 +7,6 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/operations.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/stats/confidence.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
@@ -34,7 +33,9 @@ bool is_wrapper_script(const std::string& program) {
 
 gate::side_identity identity_of_stored(const std::vector<stored_run>& all) {
   gate::side_identity first = gate::identity_of(all.front().run);
-  const auto fingerprint = [](const stored_run& one) { return one.run.client_fingerprint; };
+  const auto fingerprint = [](const stored_run& one) {
+    return gate::identity_of(one.run).client_fingerprint;
+  };
   first.is_partial = first.is_partial || distinct(all, fingerprint).size() > 1;
   return first;
 }
@@ -50,7 +51,7 @@ void drop_rare_operations(std::vector<gate::metric>& metrics,
     if (operation.empty() || m.is_required) return false;
     const auto needed = 2 * stats::samples_needed(std::max(0.5, gate::figure_of(m.name).q));
     const bool is_rare = std::ranges::any_of(runs, [&](const report::recorded_run* run) {
-      return report::operation_of(*run, operation).content.at("samples") < needed;
+      return report::operation_of(*run, operation).samples < static_cast<std::uint64_t>(needed);
     });
     if (is_rare) dropped.push_back(gate::label_of(m.name));
     return is_rare;
@@ -79,7 +80,7 @@ std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
     if (std::ranges::count(plan_.left_out, bare) > 0) continue;
     // A finite stock may not last for enough commits.
     if (!m.is_required && candidate_.job.job.stock > 0 &&
-        gate::figure_of(m.name).path.starts_with("/writes/") &&
+        gate::figure_of(m.name).from == report::source::writes &&
         std::cmp_less(candidate_.job.job.stock, stats::samples_needed(gate::figure_of(m.name).q)))
       continue;
     for (const std::string& name : {bare, typical, m.name}) {
@@ -104,7 +105,7 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
   for (const stored_run& one : plan_.stored) drop_missing_metrics(one.run);
   if (metrics_.empty()) {
     const auto takeover = [](const report::recorded_run& run) {
-      return report::shown(report::look(run.content, {"standby", "text"}));
+      return run.standby ? run.standby->text : "unknown";
     };
     throw usage_error(
         "cannot compare the takeovers of this standby job; baseline: {}; candidate: {}",
@@ -171,8 +172,8 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   for (const message& reason : report::row_of(candidate).reasons) {
     if (reason.is(finding_type::even_arrivals)) notes_.push_back(text_of(reason));
   }
-  outcome_.started_utc = candidate.content.at("run").at("started_utc").get<std::string>();
-  outcome_.provenance = candidate.content.at("provenance");
+  outcome_.started_utc = candidate.run.started_utc;
+  outcome_.provenance = candidate.content().at("provenance");
   outcome_.candidate =
       side_text(candidate_.what, report::name_of_lock(candidate), *candidate_.where);
   if (!plan_.stored.empty()) return begin_with_stored(candidate);
@@ -202,7 +203,7 @@ void gate_bench::begin_with_stored(const report::recorded_run& candidate) {
   outcome_.stored = first.name;
   outcome_.baseline = fmt::format("{} stored run{}, {} on {}", plan_.stored.size(),
                                   plan_.stored.size() == 1 ? "" : "s", report::name_of_lock(first),
-                                  first.content.at("run").at("target").get<std::string>());
+                                  first.run.target);
   if (gate::identity_of(first).lockmark_version != gate::identity_of(candidate).lockmark_version) {
     notes_.emplace_back(
         "another build of lockmark made the stored runs, so the control lock cannot tell a slower "

@@ -12,7 +12,6 @@
 #include "harness/base/files.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
-#include "harness/report/text/formats.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/job_template.hpp"
@@ -179,7 +178,7 @@ void side_process::start(std::uint64_t seed) {
 
 report::recorded_run side_process::read_block(const std::string& folder) {
   report::recorded_run block = report::read_run(folder);
-  const double window_s = report::real_of(report::look(block.content, {"run", "window_s"}));
+  const double window_s = block.run.window_s;
   was_cut_short_ = limit_of_process_ && window_s >= to_seconds(*limit_of_process_);
   const auto found = probe_of(block);
   if (std::exchange(is_first_block_, false) && found) probe_.add(*found);

@@ -10,9 +10,9 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "runner/jobs/job_difference.hpp"
 #include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/evidence/saved_gate.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -20,16 +20,13 @@ namespace {
 // A session can contain runs that host noise made INVALID. They are left out.
 std::vector<stored_run> candidate_runs_in(const std::filesystem::path& folder) {
   const auto file = folder / "gate.json";
-  const auto session =
-      nlohmann::ordered_json::parse(read_input_file(file, max_result_bytes), nullptr, false);
+  const auto saved = report::parse_result(read_input_file(file, max_result_bytes), file.string(),
+                                          "schema_version", "a gate.json");
   std::vector<stored_run> runs;
-  if (session.is_object() && session.contains("runs")) {
-    for (const auto& pair : session["runs"]) {
-      if (!pair.contains("candidate") || !pair["candidate"].is_string()) continue;
-      const std::filesystem::path path = folder / pair["candidate"].get<std::string>();
-      report::recorded_run run = report::read_run(path);
-      if (report::row_of(run).valid) runs.push_back({std::move(run), path});
-    }
+  for (const auto& pair : report::decode_result<gate::saved_gate>(saved, file.string()).runs) {
+    if (pair.candidate.empty()) continue;
+    report::recorded_run run = report::read_run(folder / pair.candidate);
+    if (report::row_of(run).valid) runs.push_back({std::move(run), folder / pair.candidate});
   }
   if (runs.empty()) throw usage_error("--against: {} lists no valid candidate runs", file.string());
   return runs;
@@ -62,9 +59,7 @@ std::vector<stored_run> read_stored_baseline(const std::vector<std::string>& pat
     }
   }
   // The blocks of one process count as one run, if that leaves enough runs.
-  const auto process_of = [](const stored_run& one) {
-    return report::look(one.run.content, {"run", "id"}).dump();
-  };
+  const auto process_of = [](const stored_run& one) { return one.run.run.id; };
   const std::size_t processes = distinct(runs, process_of).size();
   const std::size_t count = processes >= gate::least_stored ? processes : runs.size();
   if (count > gate::most_ranked) {
@@ -75,21 +70,11 @@ std::vector<stored_run> read_stored_baseline(const std::vector<std::string>& pat
 }
 
 void check_stored_baseline(const std::vector<stored_run>& runs, const config::job& job) {
-  for (const stored_run& stored : runs) {
-    const report::recorded_run& run = stored.run;
-    try {
-      check_stored_run(run, job);
-    } catch (const nlohmann::json::exception& e) {
-      throw usage_error("--against: run {} has a malformed run.json: {}", run.name, e.what());
-    }
-  }
+  for (const stored_run& one : runs) check_stored_run(one.run, job);
 }
 
 config::job job_of_stored_run(const report::recorded_run& run) {
-  const std::string text = report::from_content(run, [](const nlohmann::ordered_json& content) {
-    return content.at("provenance").at("job").get<std::string>();
-  });
-  return config::parse_job(text, fmt::format("job of run {}", run.name));
+  return config::parse_job(run.provenance.job, fmt::format("job of run {}", run.name));
 }
 
 }  // namespace lockmark::cli

@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <fstream>
 
-#include "harness/report/text/formats.hpp"
 #include "harness/stats/hlog.hpp"
 
 namespace lockmark::gate {
 namespace {
 
 double timeout_ns_of(const report::recorded_run& run) {
-  return report::real_of(report::look(run.content, {"run", "wait_ns"}));
+  return static_cast<double>(run.run.wait_ns);
 }
 
 }  // namespace
@@ -45,11 +44,10 @@ std::vector<latency_bucket> read_latencies(const report::recorded_run& run,
   granted.for_each_bucket([&all](std::int64_t, std::int64_t ns, std::int64_t n) {
     all.push_back({std::max(1.0, static_cast<double>(ns)), static_cast<double>(n)});
   });
-  const double failed =
-      report::real_of(report::look(run.content, {"quantiles", "response", "not_granted"}));
+  const auto failed = static_cast<double>(run.quantiles.response.not_granted);
   if (failed > 0) {
-    const report::reading p99 = report::read_figure(report::known_figure("p99"), run.content);
-    const report::reading longest = report::read_figure(report::known_figure("max"), run.content);
+    const report::reading p99 = report::read_figure(report::known_figure("p99"), run);
+    const report::reading longest = report::read_figure(report::known_figure("max"), run);
     const double ns = p99.censored ? ranking_value(p99, run) : longest.value.value_or(0);
     all.push_back({std::max({1.0, ns, static_cast<double>(granted.max_ns())}), failed});
   }

@@ -6,7 +6,6 @@
 #include <cmath>
 
 #include "harness/report/rows/figures.hpp"
-#include "harness/report/text/formats.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 
@@ -15,9 +14,9 @@ namespace lockmark::gate {
 void block_log::add_used(const report::recorded_run& run) {
   ++used_;
   if (has_only_noise(run)) ++noisy_;
-  if (run.content.at("verdict").at("valid") == false) ++invalid_;
+  if (run.verdict.valid == false) ++invalid_;
   if (has_slow_pipe(run)) ++slow_pipe_;
-  if (has_bounded_percentiles(run)) ++unfilled_;
+  if (run.has_bounded_percentiles) ++unfilled_;
 }
 
 void block_log::add_discarded(bool of_candidate, const std::string& flaw, bool may_be_the_lock) {
@@ -33,11 +32,11 @@ void block_log::add_hang(bool of_candidate, const report::recorded_run& run) {
     return;
   }
   ++hangs_;
-  if (report::is_true(report::look(run.content, {"run", "complete"}))) return;
+  if (run.run.complete) return;
   // Only the grants include the warm-up, in which the client may have hung.
-  const std::uint64_t grants =
-      report::count_of(report::look(run.content, {"cost_per_acquire", "grants"}));
-  calls_before_hangs_ += std::max(2 * grants, report::calls_of(run.content).all);
+  const auto grants =
+      static_cast<std::uint64_t>(std::llround(run.cost_per_acquire.grants.value_or(0)));
+  calls_before_hangs_ += std::max(2 * grants, report::calls_of(run).all);
 }
 
 // If the sides were equal, each hang would strike a side in proportion to its calls.

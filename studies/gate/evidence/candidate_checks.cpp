@@ -6,7 +6,6 @@
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/rows/operations.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
@@ -26,17 +25,14 @@ bool covers_all_attempts(const threshold& limit) {
 }
 
 error_count errors_in(const report::row& summary, const report::recorded_run& run) {
-  const report::call_counts calls = report::calls_of(run.content);
+  const report::call_counts calls = report::calls_of(run);
   return {calls.failed, calls.all, summary.top_error, summary.top_error_count};
 }
 
 // A release or renewal that finds its lock gone is no error, but it is compared in the same way.
 error_count losses_in(const report::recorded_run& run) {
-  const auto count = [&run](const char* name) {
-    return report::count_of(report::look(run.content, {"counts", name}));
-  };
-  return {count("release_not_owner") + count("renewals_lost"),
-          count("granted") + count("renewals") + count("renewals_lost")};
+  const stored::counts_section& n = run.counts;
+  return {n.release_not_owner + n.renewals_lost, n.granted + n.renewals + n.renewals_lost};
 }
 
 // REQUIRES: at least one attempt.
@@ -133,12 +129,10 @@ void candidate_checks::tally::count(const verdicts::obligation& of_block) {
 // One block may be too short for the limit, because the total decides whether there were enough.
 void candidate_checks::tally::count_attempts(verdicts::obligation of_block,
                                              const report::recorded_run& run) {
-  const report::json counts =
-      (limit.operation.empty() ? run : report::operation_of(run, limit.operation))
-          .content.at("counts");
-  const auto count_of = [&counts](const char* name) { return report::count_of(counts.at(name)); };
-  const std::uint64_t due = count_of("attempts") + count_of("dropped");
-  const error_count own{due - count_of("granted"), due};
+  const stored::counts_section n =
+      limit.operation.empty() ? run.counts : report::operation_of(run, limit.operation).counts;
+  const std::uint64_t due = n.attempts + n.dropped;
+  const error_count own{due - n.granted, due};
   if (due > 0 && !limit.is_broken_by(share_granted(own))) of_block.is = verdicts::state::proven;
   if (of_block.is != verdicts::state::unknown) attempts.add(own);
   count(of_block);

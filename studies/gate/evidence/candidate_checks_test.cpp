@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/limits/threshold_check.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "harness/verdict/run_ledger.hpp"
@@ -140,7 +141,7 @@ TEST(candidate_checks, have_a_reservation_about_a_client_that_gets_no_grant) {
   for (const int granted : {0, 1}) {
     candidate_checks checks({});
     report::recorded_run run = as_saved(block_without_failures());
-    run.content["fairness"]["worst_success"] = {
+    report::edited(run).content["fairness"]["worst_success"] = {
         {"client", 1}, {"attempts", 6}, {"granted", granted}, {"rate", granted / 6.0}};
     checks.see_candidate(run);
     EXPECT_EQ(checks.obligations().has(verdicts::kind::advisory, state::refuted), granted == 0);
@@ -150,10 +151,10 @@ TEST(candidate_checks, have_a_reservation_about_a_client_that_gets_no_grant) {
 TEST(ledger_of_run, has_a_reservation_about_a_client_that_waits_for_the_whole_run) {
   for (const int fewest_grants : {0, 1}) {
     report::recorded_run run = as_saved(block_without_failures());
-    run.content["run"]["loop"] = "closed";
-    run.content["fairness"]["grants_per_client_min"] = fewest_grants;
-    run.content["fairness"]["grants_per_client_max"] = 500;
-    EXPECT_EQ(verdicts::ledger_of_run(run.content).has(verdicts::kind::advisory, state::refuted),
+    report::edited(run).content["run"]["loop"] = "closed";
+    report::edited(run).content["fairness"]["grants_per_client_min"] = fewest_grants;
+    report::edited(run).content["fairness"]["grants_per_client_max"] = 500;
+    EXPECT_EQ(verdicts::ledger_of_run(run).has(verdicts::kind::advisory, state::refuted),
               fewest_grants == 0);
   }
 }
@@ -163,8 +164,8 @@ TEST(ledger_of_run, excuses_lost_locks_only_if_a_fault_can_cause_them) {
   losing.totals.counts[run::counter::release_not_owner] = 300;
   for (const std::string fault : {"kill_holder", "pause_holder"}) {
     report::recorded_run run = as_saved(losing);
-    run.content["faults"] = nlohmann::ordered_json::array({{{"kind", fault}}});
-    EXPECT_EQ(verdicts::ledger_of_run(run.content).has(verdicts::kind::advisory, state::refuted),
+    report::edited(run).content["faults"] = nlohmann::ordered_json::array({{{"kind", fault}}});
+    EXPECT_EQ(verdicts::ledger_of_run(run).has(verdicts::kind::advisory, state::refuted),
               fault == "kill_holder");
   }
 }

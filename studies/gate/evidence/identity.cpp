@@ -6,7 +6,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/provenance.hpp"
-#include "harness/report/text/formats.hpp"
+#include "harness/report/text/escape.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -20,21 +20,20 @@ std::string abbreviated(const std::string& fingerprint) {
 }  // namespace
 
 side_identity identity_of(const report::recorded_run& run) {
-  const report::provenance origin = report::provenance_of_run(run.content);
-  side_identity side{.client_fingerprint = run.client_fingerprint,
+  const report::provenance origin = report::provenance_of_run(run);
+  const client_code client = run.client.value_or(client_code{});
+  side_identity side{.client_fingerprint = report::terminal_text(client.fingerprint),
                      .lockmark_version = origin.lockmark_version,
                      .server_version = origin.server_version,
                      .client_version = origin.client_version};
-  const auto& revision = report::look(run.content, {"provenance", "git_revision"});
-  if (revision.is_string() && revision != "unknown") {
-    side.lockmark_version += fmt::format(" ({:.8})", revision.get<std::string>());
+  const auto& revision = run.provenance.git_revision;
+  if (!revision.empty() && revision != "unknown") {
+    side.lockmark_version += fmt::format(" ({:.8})", revision);
   }
   // An older lockmark runs an external client without a fingerprint.
-  side.calls_through_pipe =
-      report::count_of(report::look(run.content, {"durations", "pipe", "count"})) > 0;
+  side.calls_through_pipe = run.durations.pipe.count > 0;
   const bool is_external = side.calls_through_pipe || !origin.client_version.empty();
-  side.is_partial =
-      run.client_fingerprint_partial || (is_external && run.client_fingerprint.empty());
+  side.is_partial = !client.gaps.empty() || (is_external && client.fingerprint.empty());
   return side;
 }
 

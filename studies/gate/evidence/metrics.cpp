@@ -12,10 +12,8 @@
 #include "harness/report/rows/caveats.hpp"
 #include "harness/report/rows/operations.hpp"
 #include "harness/report/rows/row.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/stats/confidence.hpp"
-#include "harness/verdict/run_ledger.hpp"
 #include "studies/gate/decision/counts.hpp"
 #include "studies/gate/decision/latencies.hpp"
 #include "studies/gate/decision/metric_names.hpp"
@@ -24,14 +22,9 @@
 namespace lockmark::gate {
 namespace {
 
-using json = nlohmann::ordered_json;
 using optional_number = std::optional<double>;
 
 constexpr double tolerated_of_counts = 0.005;
-
-optional_number number(const json& n) {
-  return n.is_number() ? optional_number(n.get<double>()) : std::nullopt;
-}
 
 constexpr std::string_view server_count_name = "server_commands_per_acquire";
 
@@ -62,23 +55,23 @@ report::recorded_run scoped(std::string_view metric, const report::recorded_run&
 }
 
 // Stand-ins for zero, so that a ratio exists: half an event, or one nanosecond.
-double least_of(const report::figure& f, const json& content) {
-  if (f.in == report::unit::share) return 0.5 / content.at("samples").get<double>();
-  if (f.in == report::unit::rate) return 0.5 / content.at("run").at("window_s").get<double>();
+double least_of(const report::figure& f, const report::recorded_run& run) {
+  if (f.in == report::unit::share) return 0.5 / static_cast<double>(run.samples);
+  if (f.in == report::unit::rate) return 0.5 / run.run.window_s;
   return 1;
 }
 
 // The percentile of a slow candidate can be a bound without any failure.
 bool is_among_early_failures(const report::figure& f, const report::reading& r,
                              const report::recorded_run& run) {
-  return has_bounded_percentiles(run) ? r.refused : f.q > 0 && failed_early(r, run);
+  return run.has_bounded_percentiles ? r.refused : f.q > 0 && failed_early(r, run);
 }
 
 optional_number read(std::string_view metric, const report::recorded_run& whole,
                      std::string_view who) {
   const report::recorded_run run = scoped(metric, whole);
   const report::figure& f = figure_of(metric);
-  const report::reading r = report::read_figure(f, run.content);
+  const report::reading r = report::read_figure(f, run);
   if (r.too_few) {
     throw usage_error(
         "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
@@ -88,7 +81,7 @@ optional_number read(std::string_view metric, const report::recorded_run& whole,
   if (!r.value) return std::nullopt;
   if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
   if (is_among_early_failures(f, r, run)) return std::max(1.0, ranking_value(r, run));
-  const double least = least_of(f, run.content);
+  const double least = least_of(f, run);
   return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
 
@@ -96,7 +89,7 @@ optional_number read(std::string_view metric, const report::recorded_run& whole,
 // as that of a client that kept its lock, and half an event stands in for it.
 optional_number zero_count(const metric& m, const report::recorded_run& run, double grants) {
   const report::figure& f = figure_of(m.name);
-  if (!f.gate.counted || report::read_figure(f, run.content).value != 0.0) return std::nullopt;
+  if (!f.gate.counted || report::read_figure(f, run).value != 0.0) return std::nullopt;
   return 0.5 / std::max(1.0, grants);
 }
 
@@ -107,7 +100,7 @@ bool is_noise_reason(const message& reason) {
 // Two sides that both make their calls through the pipe lose the same time to it, so that limit is
 // left to compare_protocols().
 std::vector<message> doubting_reasons(const report::recorded_run& run) {
-  std::vector<message> reasons = verdicts::saved_reasons(run.content);
+  std::vector<message> reasons = run.verdict.messages;
   erase_findings(reasons, finding_type::ipc_limit);
   return reasons;
 }
@@ -119,13 +112,8 @@ double doubtful_overhead_ns(const report::figure& f, const report::recorded_run&
     return reason.is(finding_type::long_ipc) && (f.q > 0.5 || reason.values.at(1) == "p50");
   };
   if (f.q == 0 || std::ranges::none_of(doubting_reasons(run), reaches_figure)) return 0;
-  const json& pipe = run.content.at("durations").at("pipe");
-  const json& at_quantile = pipe.at(f.q > 0.5 ? "p99_ns" : "p50_ns");
-  return number(at_quantile.is_null() ? pipe.at("max_ns") : at_quantile).value_or(0);
-}
-
-double clients_of(const json& run) {
-  return run.at("instances").get<double>() * run.at("clients_per_instance").get<double>();
+  const stored::distribution& pipe = run.durations.pipe;
+  return (f.q > 0.5 ? pipe.p99_ns : pipe.p50_ns).value_or(pipe.max_ns.value_or(0));
 }
 
 value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing how) {
@@ -135,12 +123,12 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   // The random order of a pair exposes both sides to the same host noise.
   const bool is_noise = how == pairing::paired && has_only_noise(run);
   if (is_bound(run) && !is_noise && how != pairing::paired_executables) {
-    d.may_be_better = report::affected_metrics_of(run.content).includes(f);
+    d.may_be_better = report::affected_metrics_of(run).includes(f);
   }
   if (d.may_be_better)
     d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
   const report::recorded_run own = scoped(m.name, run);
-  const report::reading r = report::read_figure(f, own.content);
+  const report::reading r = report::read_figure(f, own);
   d.may_be_worse = r.censored;
   if (r.is_upper_bound) {
     d.may_be_better = true;
@@ -151,10 +139,10 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
     d.why = fmt::format("has this percentile among {} attempts (grants: {})",
                         r.refused ? "refused" : "failed", report::grants_text(report::row_of(own)));
   } else if (r.censored) {
-    if (f.q > 0 && !has_bounded_percentiles(run)) d.observed = r.value;
+    if (f.q > 0 && !run.has_bounded_percentiles) d.observed = r.value;
     d.why = fmt::format("has only a lower bound ({}), because {}", report::cell_text(f, r),
-                        has_bounded_percentiles(run) ? "it was too slow to make enough attempts"
-                                                     : "too many attempts were not granted");
+                        run.has_bounded_percentiles ? "it was too slow to make enough attempts"
+                                                    : "too many attempts were not granted");
   }
   return d;
 }
@@ -247,11 +235,11 @@ bool nobody_waits(const config::job& job) {
 
 std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,
                                std::string_view who) {
-  return report::from_content(run, [&](const json&) { return read(metric, run, who); });
+  return read(metric, run, who);
 }
 
 bool lacks_events_for(const metric& m, const report::recorded_run& run) {
-  return figure_of(m.name).path.starts_with("/handoff/") && !value_of(m.name, run, "");
+  return figure_of(m.name).from == report::source::handoff && !value_of(m.name, run, "");
 }
 
 std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
@@ -273,10 +261,9 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
 block block_of(const std::vector<metric>& metrics, const report::recorded_run& run,
                std::string_view who, pairing how) {
   block b;
-  const json& about = run.content.at("run");
-  b.process = about.at("id");
-  b.seconds = std::max(1e-9, about.at("window_s").get<double>());
-  b.grants = number(report::look(run.content, {"cost_per_acquire", "grants"})).value_or(0);
+  b.process = run.run.id;
+  b.seconds = std::max(1e-9, run.run.window_s);
+  b.grants = run.cost_per_acquire.grants.value_or(0);
   for (const metric& m : metrics) {
     optional_number found = value_of(m.name, run, who);
     if (!found) found = zero_count(m, run, b.grants);
@@ -285,23 +272,20 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
           "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",
           option_name_of(m.name), who, run.name);
     }
-    b.values.push_back(m.exact && m.is_counted_by_server
-                           ? without_overhead(*found, b.grants, clients_of(about))
-                           : *found + doubtful_overhead_ns(figure_of(m.name), run));
+    b.values.push_back(
+        m.exact && m.is_counted_by_server
+            ? without_overhead(*found, b.grants, static_cast<double>(run.run.clients()))
+            : *found + doubtful_overhead_ns(figure_of(m.name), run));
     b.doubts.push_back(doubt_of(m, run, how));
   }
-  const json& floor = run.content.at("harness").at("floor");
-  if (!floor.is_null()) b.control = number(floor.at("cycles_per_s"));
-  b.violations = report::whole_count(run.content.at("verdict").at("violations"));
+  b.control = run.harness.floor.cycles_per_s;
+  b.violations = run.violations();
   return b;
 }
 
 std::string reasons_of(const report::recorded_run& run) {
-  const json& all = run.content.at("verdict").at("reasons");
-  const auto text = [](const json& reason) { return reason.get<std::string>(); };
-  const json& why = report::look(run.content, {"run", "why"});
-  if (all.empty() && why.is_string()) return why;
-  return all.empty() ? "no reason given" : joined(all, text, "; ");
+  if (!run.verdict.reasons.empty()) return joined(run.verdict.reasons, {}, "; ");
+  return run.run.why.empty() ? "no reason given" : run.run.why;
 }
 
 bool has_only_noise(const report::recorded_run& run) {
@@ -318,22 +302,16 @@ bool was_only_stalled(const report::recorded_run& run) {
   const auto is_stall = [](const message& reason) {
     return is_noise_reason(reason) || reason.is(finding_type::too_few_begun);
   };
-  return run.content.at("run").at("complete") == true && !reasons.empty() &&
-         std::ranges::all_of(reasons, is_stall);
+  return run.run.complete && !reasons.empty() && std::ranges::all_of(reasons, is_stall);
 }
 
 bool has_hung_client(const report::recorded_run& run) {
-  const json& hang = report::look(run.content, {"waits", "hang"});
-  return report::look(run.content, {"run", "status"}) != "failed" &&
-         report::look(hang, {"server_replies"}) == true &&
-         report::look(hang, {"of_client"}) != false;
+  return run.run.status != "failed" && run.waits.hang.server_replies && run.waits.hang.of_client;
 }
 
 bool is_bound(const report::recorded_run& run) {
-  const json& verdict = run.content.at("verdict");
-  const bool has_only_pipe_limit =
-      !verdict.value("messages", json::array()).empty() && doubting_reasons(run).empty();
-  return !verdict.at("bound").is_null() && !has_only_pipe_limit;
+  const bool has_only_pipe_limit = !run.verdict.messages.empty() && doubting_reasons(run).empty();
+  return !run.verdict.bound.empty() && !has_only_pipe_limit;
 }
 
 std::string value_text(std::string_view metric, double value, bool not_granted) {
@@ -343,9 +321,7 @@ std::string value_text(std::string_view metric, double value, bool not_granted) 
 }
 
 std::string host_fingerprint(const report::recorded_run& run) {
-  const json& host = run.content.at("provenance").at("host");
-  return fmt::format("{} {} {} {}", host.at("name").dump(), host.at("kernel").dump(),
-                     host.at("cpu_model").dump(), host.at("cores").dump());
+  return stored::encode(run.provenance.host).dump();
 }
 
 }  // namespace lockmark::gate

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 
@@ -56,7 +57,7 @@ TEST(gate_metrics, of_an_operation_are_read_from_its_own_attempts) {
 
 TEST(gate_metrics, that_the_run_lacks_are_left_out_unless_asked_for) {
   auto run = sample();
-  run.content["handoff"]["transfer"] = nullptr;
+  report::edited(run).content["handoff"]["transfer"] = nullptr;
   const auto all = measured_by(known_metrics(true), false, run, "the baseline");
   EXPECT_EQ(all.size(), known_metrics(true).size() - 1);
   EXPECT_THAT(sentence_of([&] { measured_by(known_metrics(true), true, run, "the baseline"); }),
@@ -66,19 +67,19 @@ TEST(gate_metrics, that_the_run_lacks_are_left_out_unless_asked_for) {
 TEST(gate_metrics, keep_a_count_that_drops_to_zero_in_a_later_block) {
   const std::vector counted{*metric_named("server_commands_per_acquire")};
   auto run = sample();
-  run.content["cost_per_acquire"].update({{"grants", 4}, {"server_commands_per_grant", 0}});
+  report::edited(run).content["cost_per_acquire"].update(
+      {{"grants", 4}, {"server_commands_per_grant", 0}});
   EXPECT_THAT(measured_by(counted, false, run, "the baseline"), testing::IsEmpty());
   EXPECT_THAT(block_of(counted, run, "the candidate").values, testing::ElementsAre(0.125));
-  run.content["cost_per_acquire"]["server_commands_per_grant"] = nullptr;
+  report::edited(run).content["cost_per_acquire"]["server_commands_per_grant"] = nullptr;
   EXPECT_THROW(block_of(counted, run, "the candidate"), usage_error);
 }
 
 TEST(gate_metrics, need_enough_attempts) {
   auto run = sample();
-  for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
-    entry["n"] = 120;
-    entry["supported"] = false;
-    entry["value_ns"] = nullptr;
+  for (auto& entry : run.quantiles.response.quantiles) {
+    entry.n = 120;
+    entry.supported = false;
   }
   EXPECT_THAT(sentence_of([&] { value_of("acquire_p99", run, "the candidate"); }),
               HasSubstr("p99 needs 368 attempts per run, but the candidate had 120"));
@@ -89,7 +90,7 @@ TEST(gate_metrics, doubt_a_recovery_that_no_client_waited_for) {
   auto run = sample();
   const std::vector all{metric_named("recovery").value_or(metric{})};
   for (const double blocked_ns : {1e9, 5e9}) {
-    run.content["faults"][0].update(
+    report::edited(run).content["faults"][0].update(
         {{"recovery_ns", 5'000'000'000}, {"blocked_ns", blocked_ns}, {"harmless", false}});
     EXPECT_EQ(block_of(all, run, "x", pairing::paired).doubts[0].may_be_better, blocked_ns < 5e9);
   }
@@ -103,14 +104,15 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
   };
   const auto is_measured = testing::Field(&value_doubt::why, IsEmpty());
   const auto p99 = [&](const nlohmann::ordered_json& value) {
-    for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
+    report::edited changed(run);
+    for (auto& entry : changed.content["quantiles"]["response"]["quantiles"]) {
       if (entry["q"] == 0.99) entry["value_ns"] = value;
     }
   };
   const auto limited_by = [&](const char* id) {
-    run.content["verdict"]["bound"] = ">=";
-    run.content["verdict"]["reasons"] = {id};
-    run.content["verdict"]["messages"] = {{{"id", id}, {"values", {"1", "2"}}}};
+    report::edited(run).content["verdict"]["bound"] = ">=";
+    report::edited(run).content["verdict"]["reasons"] = {id};
+    report::edited(run).content["verdict"]["messages"] = {{{"id", id}, {"values", {"1", "2"}}}};
   };
   p99(2'000'000);
   EXPECT_THAT(doubts(), Each(is_measured));
@@ -126,17 +128,19 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
   EXPECT_THAT(doubts(pairing::stored)[0], is_measured);
   EXPECT_THAT(doubts(pairing::stored)[1], Not(is_measured));
 
-  run.content["verdict"]["messages"].push_back({{"id", "long_pipe"}, {"values", {"2", "p99"}}});
+  report::edited(run).content["verdict"]["messages"].push_back(
+      {{"id", "long_pipe"}, {"values", {"2", "p99"}}});
   EXPECT_TRUE(has_only_noise(run));
-  run.content["durations"]["pipe"]["p50_ns"] = 1'000'000;
-  run.content["durations"]["pipe"]["p99_ns"] = 3'000'000;
+  report::edited(run).content["durations"]["pipe"]["p50_ns"] = 1'000'000;
+  report::edited(run).content["durations"]["pipe"]["p99_ns"] = 3'000'000;
   EXPECT_THAT(doubts(), Each(is_measured));
   EXPECT_EQ(block_of(all, run, "x").values[0], value_of("acquire_p50", run, "x"));
   EXPECT_EQ(block_of(all, run, "x").values[1], 5'000'000);
-  run.content["verdict"]["messages"].back()["values"][1] = "p50";
+  report::edited(run).content["verdict"]["messages"].back()["values"][1] = "p50";
   EXPECT_GT(block_of(all, run, "x").values[0], value_of("acquire_p50", run, "x"));
   EXPECT_TRUE(was_only_stalled(run));
-  run.content["verdict"]["messages"].push_back({{"id", "lost_host"}, {"values", {"a"}}});
+  report::edited(run).content["verdict"]["messages"].push_back(
+      {{"id", "lost_host"}, {"values", {"a"}}});
   EXPECT_FALSE(was_only_stalled(run));
 
   p99("> 1000000000");
@@ -148,8 +152,9 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
 
 TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {
   auto run = sample();
-  run.content.erase("quantiles");
-  EXPECT_THAT(sentence_of([&] { value_of("acquire_p50", run, "x"); }),
+  auto content = run.content();
+  content.erase("quantiles");
+  EXPECT_THAT(sentence_of([&] { report::run_in(content.dump(), "first/run.json"); }),
               HasSubstr("run first: invalid run.json"));
 }
 
@@ -157,7 +162,7 @@ TEST(gate_hosts, are_told_apart) {
   const auto run = sample();
   auto other = sample();
   EXPECT_EQ(host_fingerprint(run), host_fingerprint(other));
-  other.content["provenance"]["host"]["cpu_model"] = "another";
+  report::edited(other).content["provenance"]["host"]["cpu_model"] = "another";
   EXPECT_NE(host_fingerprint(run), host_fingerprint(other));
 }
 

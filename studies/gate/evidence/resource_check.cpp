@@ -5,39 +5,35 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/text/formats.hpp"
-
 namespace lockmark::gate {
 namespace {
 
-std::int64_t whole_at(const report::json& object, const char* field) {
-  return std::llround(std::clamp(report::real_of(report::look(object, {field})), -1e9, 1e9));
+std::int64_t bounded(double count) {
+  return std::llround(std::clamp(count, -1e9, 1e9));
 }
 
 }  // namespace
 
 void resource_check::see(const report::recorded_run& run, bool is_candidate) {
-  const report::json& about = report::look(run.content, {"run"});
-  const report::json& used = report::look(run.content, {"resources"});
-  if (!used.is_object() || !report::is_true(report::look(about, {"complete"}))) return;
+  if (!run.run.complete) return;
   if (is_candidate) {
-    clients_ = whole_at(about, "instances") * whole_at(about, "clients_per_instance");
-    is_closed_loop_ = report::look(about, {"loop"}) == "closed";
+    clients_ = bounded(static_cast<double>(run.run.clients()));
+    is_closed_loop_ = run.run.is_closed_loop();
   }
-  const std::string process = report::shown(report::look(about, {"id"}));
-  for (const auto& [name, use] : used.items()) {
+  const std::string& process = run.run.id;
+  for (const auto& [name, use] : run.resources) {
     history& h = is_candidate ? resources_[name].candidate : resources_[name].baseline;
     if (h.process == process) {
       ++h.later_blocks;
-      h.growth += whole_at(use, "growth");
-      h.rising_blocks += whole_at(use, "growth") > 0 ? 1 : 0;
+      h.growth += bounded(use.growth);
+      h.rising_blocks += bounded(use.growth) > 0 ? 1 : 0;
     } else {
       h.process = process;
       h.carried = 0;
     }
-    h.levels.push_back(h.carried + whole_at(use, "peak"));
+    h.levels.push_back(h.carried + bounded(use.peak));
     h.peak_by_process[process] = std::max(h.peak_by_process[process], h.levels.back());
-    h.carried += whole_at(use, "end");
+    h.carried += bounded(use.end);
   }
 }
 

@@ -23,20 +23,16 @@ std::string from_to(double from_ns, double to_ns) {
 }  // namespace
 
 void side_changes::side::see(const report::recorded_run& run) {
-  const report::json& waits = report::look(run.content, {"waits"});
-  if (report::look(waits, {"all"}).is_object()) {
-    const double mean_ns = report::real_of(report::look(waits, {"mean_ns"}));
-    for (const report::wait_part& p : report::wait_parts) {
-      wait_ns[p.name].push_back(mean_ns * report::real_of(report::look(waits, {"all", p.name})));
-    }
+  if (const auto& shares = run.waits.all) {
+    const auto mean_ns = static_cast<double>(run.waits.mean_ns.value_or(stored::time_value{}).ns);
+    for (const report::wait_part& p : report::wait_parts)
+      wait_ns[p.name].push_back(mean_ns * (*shares).*p.share);
   }
-  const report::json& release = report::look(run.content, {"durations", "release", "mean_ns"});
-  if (release.is_number()) release_ns.push_back(report::real_of(release));
+  if (const auto& mean_ns = run.durations.release.mean_ns) release_ns.push_back(*mean_ns);
   // With fewer grants, lockmark's own queries would look like commands of the lock.
   constexpr double fewest_grants = 20;
-  const report::json& grants = report::look(run.content, {"cost_per_acquire", "grants"});
-  if (grants.is_number() && report::real_of(grants) < fewest_grants) return;
-  const std::map<std::string, double> counted = report::commands_per_grant(run.content);
+  if (run.cost_per_acquire.grants.value_or(fewest_grants) < fewest_grants) return;
+  const std::map<std::string, double> counted = report::commands_per_grant(run);
   runs_with_commands += counted.empty() ? 0 : 1;
   for (const auto& [name, per_grant] : counted) commands[name].push_back(per_grant);
 }

@@ -1,44 +1,30 @@
 #include "studies/gate/evidence/slow_candidate.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
-
-#include "harness/report/text/formats.hpp"
-#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::gate {
 namespace {
 
-constexpr const char* bounded_mark = "has_bounded_percentiles";
-
 double window_s(const report::recorded_run& run) {
-  return std::max(1e-9, report::real_of(report::look(run.content, {"run", "window_s"})));
+  return std::max(1e-9, run.run.window_s);
 }
 
 double attempts_per_s(const report::recorded_run& run) {
-  return report::real_of(report::look(run.content, {"samples"})) / window_s(run);
+  return static_cast<double>(run.samples) / window_s(run);
 }
 
-double tps_of(const report::recorded_run& run) {
-  return report::real_of(report::look(run.content, {"tps"}));
-}
-
-void bound_percentiles(report::json& response) {
-  const report::json& mean = report::look(response, {"mean_ns"});
-  report::json bound = mean;  // text if it is a bound already
-  if (mean.is_number()) bound = fmt::format("> {:.0f}", mean.get<double>());
+void bound_percentiles(stored::latencies& of) {
+  stored::time bound = of.mean_ns;
   bool refused = false;
-  for (report::json& percentile : response.at("quantiles")) {
-    if (percentile.at("supported") == true) {
-      const report::json& value = percentile.at("value_ns");
-      bound = value.is_number() ? report::json("> " + value.dump()) : value;
-      refused = percentile.value("refused", false);
-    } else if (!bound.is_null()) {
-      percentile["supported"] = true;
-      percentile["refused"] = refused;
-      percentile["value_ns"] = percentile["low_ns"] = percentile["high_ns"] = bound;
+  for (stored::quantile& percentile : of.quantiles) {
+    if (percentile.supported) {
+      bound = percentile.value_ns;
+      refused = percentile.refused;
+    } else if (bound) {
+      bound->censored = percentile.supported = true;
+      percentile.refused = refused;
+      percentile.value_ns = percentile.low_ns = percentile.high_ns = bound;
     }
   }
 }
@@ -52,7 +38,7 @@ bool lacks_clients(finding_type reason) {
 void baseline_pace::see(const report::recorded_run& of_baseline) {
   longest_s_ = std::max(longest_s_, window_s(of_baseline));
   lowest_per_s_ = std::min(lowest_per_s_, attempts_per_s(of_baseline));
-  lowest_tps_ = std::min(lowest_tps_, tps_of(of_baseline));
+  lowest_tps_ = std::min(lowest_tps_, of_baseline.tps.value_or(0));
 }
 
 std::optional<duration> baseline_pace::block_limit(const config::job& job) const {
@@ -77,14 +63,11 @@ bool baseline_pace::is_faster_than(const report::recorded_run& of_candidate) con
 }
 
 bool baseline_pace::swamps(const report::recorded_run& of_candidate) const {
-  const report::json& content = of_candidate.content;
-  const std::uint64_t unfinished =
-      report::count_of(report::look(content, {"counts", "in_flight_at_end"}));
   const bool has_queued =
-      2 * unfinished > report::count_of(report::look(content, {"samples"})) ||
-      std::ranges::any_of(verdicts::saved_reasons(content), lacks_clients, &message::type);
-  return is_known() && report::is_true(report::look(content, {"run", "complete"})) && has_queued &&
-         2 * tps_of(of_candidate) < lowest_tps_;
+      2 * of_candidate.counts.in_flight_at_end > of_candidate.samples ||
+      std::ranges::any_of(of_candidate.verdict.messages, lacks_clients, &message::type);
+  return is_known() && of_candidate.run.complete && has_queued &&
+         2 * of_candidate.tps.value_or(0) < lowest_tps_;
 }
 
 bool ran_out_of_time(const report::recorded_run& run, const config::job& job) {
@@ -92,27 +75,18 @@ bool ran_out_of_time(const report::recorded_run& run, const config::job& job) {
 }
 
 report::recorded_run with_bounded_percentiles(report::recorded_run run) {
-  bound_percentiles(run.content.at("quantiles").at("response"));
-  if (run.content.contains("operations")) {
-    for (report::json& operation : run.content.at("operations"))
-      bound_percentiles(operation.at("response"));
-  }
-  if (report::look(run.content, {"writes", "operation"}).is_object())
-    bound_percentiles(run.content.at("writes").at("operation"));
-  run.content[bounded_mark] = true;
+  bound_percentiles(run.quantiles.response);
+  for (stored::operation& operation : run.operations) bound_percentiles(operation.response);
+  bound_percentiles(run.writes.operation);
+  run.has_bounded_percentiles = true;
   return run;
 }
 
 bool only_lacked_clients(const report::recorded_run& run) {
-  const std::vector<message> reasons = verdicts::saved_reasons(run.content);
+  const std::vector<message> reasons = run.verdict.messages;
   const auto is_accepted = [](finding_type t) { return lacks_clients(t) || is_host_noise(t); };
-  return report::is_true(report::look(run.content, {"run", "complete"})) &&
-         std::ranges::any_of(reasons, lacks_clients, &message::type) &&
+  return run.run.complete && std::ranges::any_of(reasons, lacks_clients, &message::type) &&
          std::ranges::all_of(reasons, is_accepted, &message::type);
-}
-
-bool has_bounded_percentiles(const report::recorded_run& run) {
-  return run.content.contains(bounded_mark);
 }
 
 }  // namespace lockmark::gate

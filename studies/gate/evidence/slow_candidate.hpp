@@ -48,6 +48,5 @@ report::recorded_run with_bounded_percentiles(report::recorded_run run);
 bool only_lacked_clients(const report::recorded_run& run);
 
 // Whether the run comes from with_bounded_percentiles().
-bool has_bounded_percentiles(const report::recorded_run& run);
 
 }  // namespace lockmark::gate

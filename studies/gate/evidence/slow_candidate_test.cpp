@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "studies/gate/evidence/metrics.hpp"
@@ -13,8 +14,8 @@ namespace {
 
 report::recorded_run block_with(int attempts, double window_s) {
   report::recorded_run run{"block", run::to_json(run::sample_run{}.r)};
-  run.content["samples"] = attempts;
-  run.content["run"]["window_s"] = window_s;
+  report::edited(run).content["samples"] = attempts;
+  report::edited(run).content["run"]["window_s"] = window_s;
   return run;
 }
 
@@ -38,7 +39,7 @@ TEST(baseline_pace, limits_the_blocks_of_a_candidate) {
 TEST(only_lacked_clients, accepts_no_other_shortfall) {
   const auto is_valid_with = [](const char* other) {
     report::recorded_run run = block_with(800, 4);
-    run.content["verdict"].update(
+    report::edited(run).content["verdict"].update(
         {{"valid", false},
          {"incomplete", true},
          {"messages",
@@ -51,9 +52,9 @@ TEST(only_lacked_clients, accepts_no_other_shortfall) {
 
 TEST(with_bounded_percentiles, turns_a_missing_percentile_into_a_lower_bound) {
   report::recorded_run run = block_with(50, 1);
-  for (auto& percentile : run.content["quantiles"]["response"]["quantiles"]) {
-    percentile["supported"] = percentile["q"] == 0.5;
-    percentile["value_ns"] = 20'000'000;
+  for (auto& percentile : run.quantiles.response.quantiles) {
+    percentile.supported = percentile.q == 0.5;
+    percentile.value_ns = {20'000'000};
   }
   const std::vector metrics{metric{.name = "acquire_p50"}, metric{.name = "acquire_p99"}};
   EXPECT_THROW(block_of(metrics, run, "the candidate"), usage_error);

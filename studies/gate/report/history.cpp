@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "harness/report/data/record.hpp"
-#include "harness/report/text/formats.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
@@ -15,34 +15,33 @@ using nlohmann::ordered_json;
 constexpr double largest_history_value = 1e18;
 constexpr double smallest_history_value = 1e-9;
 
-const ordered_json& member_or_null(const ordered_json& object, const char* name) {
-  static const ordered_json null;
-  return object.is_object() && object.contains(name) ? object.at(name) : null;
-}
+using metric_values = std::map<std::string, stored::number>;
 
-std::string text_member(const ordered_json& object, const char* name) {
-  const ordered_json& value = member_or_null(object, name);
-  return value.is_string() ? value.get<std::string>() : "";
-}
+struct saved_line {
+  std::optional<std::string> time;
+  std::string commit, job, candidate, verdict, grade;
+  metric_values baseline_values, worsening;
+  std::optional<metric_values> candidate_values;
+  bool invalid = false;
+  LOCKMARK_FIELDS(time, commit, job, candidate, verdict, grade, baseline_values, worsening,
+                  candidate_values, invalid)
+};
 
-std::map<std::string, double> metric_values(const ordered_json& object) {
+std::map<std::string, double> usable_values(const metric_values& saved) {
   std::map<std::string, double> values;
   for (const metric& m : known_metrics(true)) {
-    const double value = report::real_of(member_or_null(object, m.name.c_str()));
+    const double value = found_in(saved, m.name).value_or(0);
     if (value > smallest_history_value && value < largest_history_value) values[m.name] = value;
   }
   return values;
 }
 
-std::map<std::string, double> changes_in(const ordered_json& worsening) {
+std::map<std::string, double> changes_in(const metric_values& worsening) {
   std::map<std::string, double> changes;
   for (const metric& m : known_metrics(true)) {
-    const ordered_json& value = member_or_null(worsening, m.name.c_str());
-    if (!value.is_number()) continue;
-    const double ratio = 1 + value.get<double>();
-    if (ratio > smallest_history_value && ratio < 1 / smallest_history_value) {
-      changes[m.name] = change_of(m, value.get<double>());
-    }
+    const double value = found_in(worsening, m.name).value_or(-1);
+    if (1 + value > smallest_history_value && 1 + value < 1 / smallest_history_value)
+      changes[m.name] = change_of(m, value);
   }
   return changes;
 }
@@ -51,9 +50,10 @@ std::map<std::string, double> changes_in(const ordered_json& worsening) {
 
 std::string history_line(const outcome& o) {
   const verdicts::verdict v = verdicts::conclude(ledger_of(o));
+  const auto origin = stored::decode<stored::provenance_section>(o.provenance);
   ordered_json line{{"time", o.started_utc},
-                    {"commit", o.commit.empty() ? ordered_json() : ordered_json(o.commit)},
-                    {"lockmark_commit", member_or_null(o.provenance, "git_revision")},
+                    {"commit", report::text_or_null(o.commit)},
+                    {"lockmark_commit", report::text_or_null(origin.git_revision)},
                     {"job", o.job},
                     {"baseline", o.baseline},
                     {"candidate", o.candidate},
@@ -65,7 +65,7 @@ std::string history_line(const outcome& o) {
                     {"baseline_values", ordered_json::object()},
                     {"candidate_values", ordered_json::object()},
                     {"worsening", ordered_json::object()},
-                    {"host", member_or_null(member_or_null(o.provenance, "host"), "name")}};
+                    {"host", report::text_or_null(origin.host.name)}};
   report::set_fields(report::provenance_fields(provenance_of(o)), line);
   report::set_fields(identity_fields(o), line);
   line["invalid"] = o.is_invalid;
@@ -88,15 +88,14 @@ std::vector<history_record> parse_history(std::string_view text) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const auto line = ordered_json::parse(text.substr(0, end), is_shallow, false);
     text.remove_prefix(std::min(end + 1, text.size()));
-    if (!line.is_object() || !line.contains("candidate_values") || !line.contains("time")) continue;
-    records.push_back(
-        {text_member(line, "time"), text_member(line, "commit"), text_member(line, "job"),
-         text_member(line, "candidate"), text_member(line, "verdict"),
-         metric_values(member_or_null(line, "baseline_values")),
-         metric_values(line.at("candidate_values")), report::provenance_of_fields(line),
-         changes_in(member_or_null(line, "worsening")), member_or_null(line, "invalid") == true});
-    records.back().has_reservations = member_or_null(line, "grade") == "qualified";
-    records.back().origin.started_utc = records.back().time;
+    const auto s = stored::decode_usable<saved_line>(line);
+    if (!s.time || !s.candidate_values) continue;
+    records.push_back({*s.time, s.commit, s.job, s.candidate, s.verdict,
+                       usable_values(s.baseline_values), usable_values(*s.candidate_values),
+                       stored::decode_usable<report::provenance>(line), changes_in(s.worsening),
+                       s.invalid});
+    records.back().has_reservations = s.grade == "qualified";
+    records.back().origin.started_utc = *s.time;
   }
   return records;
 }

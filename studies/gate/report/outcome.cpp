@@ -77,7 +77,8 @@ std::string missed_text(const outcome& o) {
 }
 
 report::provenance provenance_of(const outcome& o) {
-  report::provenance p = report::provenance_of_section(o.provenance);
+  report::provenance p =
+      report::provenance_of_section(stored::decode<stored::provenance_section>(o.provenance));
   p.started_utc = o.started_utc;
   return p;
 }

@@ -1,14 +1,13 @@
 // The outcome as JSON and CSV, and from JSON.
 #include <algorithm>
 #include <cmath>
-#include <limits>
 
 #include "harness/report/data/record.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/saved.hpp"
 #include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/evidence/saved_gate.hpp"
 #include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::gate {
@@ -39,13 +38,6 @@ json errors_json(const error_count& side) {
   return {{"failed", side.failed},
           {"calls", side.calls},
           {"top_error", report::text_or_null(side.top_error)}};
-}
-
-// Null before format 1.5.
-error_count errors_of_side(const json& side) {
-  return {report::count_of(report::look(side, {"failed"})),
-          report::count_of(report::look(side, {"calls"})),
-          report::shown(report::look(side, {"top_error"}), "")};
 }
 
 json resources_json(const std::vector<resource_comparison>& all) {
@@ -88,51 +80,49 @@ json metric_json(const finding& f) {
   return j;
 }
 
-report::record metric_record(const outcome& o, const verdicts::verdict& v, const json& found) {
+report::record metric_record(const outcome& o, const verdicts::verdict& v, const finding& f) {
+  // A session without metrics has one record, in which their fields are empty.
+  const auto known = [&f](const json& value) {
+    const bool is_infinite = value.is_number() && !std::isfinite(value.get<double>());
+    return f.of.name.empty() || is_infinite ? json() : value;
+  };
   report::record fields{{"job", o.job},
                         {"session_verdict", verdict_of(o, v)},
                         {"baseline_name", o.baseline},
                         {"candidate_name", o.candidate},
-                        {"commit", report::text_or_null(o.commit)},
-                        {"metric", report::look(found, {"name"})}};
-  for (const char* name : {"verdict", "baseline", "candidate", "pairs", "tolerated", "why"}) {
-    const bool has_no_time = report::is_true(report::look(found, {"not_granted", name}));
-    fields.emplace_back(name, has_no_time ? json() : report::look(found, {name}));
-  }
-  for (const char* name : {"worsening", "least", "most", "p_value", "smallest_detectable"}) {
-    const json& value = report::look(found, {"assessment", name});
-    fields.emplace_back(name, std::isfinite(report::real_of(value)) ? value : json());
-  }
+                        {"commit", o.commit},
+                        {"metric", f.of.name},
+                        {"verdict", known(name_of(f.how))},
+                        {"baseline", f.baseline_not_granted ? json() : known(f.baseline)},
+                        {"candidate", f.candidate_not_granted ? json() : known(f.candidate)},
+                        {"pairs", known(f.pairs)},
+                        {"tolerated", known(f.of.tolerated)},
+                        {"why", f.why},
+                        {"worsening", known(f.shown.effect)},
+                        {"least", known(f.shown.least)},
+                        {"most", known(f.shown.most)},
+                        {"p_value", known(f.shown.p_value)},
+                        {"smallest_detectable", known(f.shown.blind_spot)}};
   report::append_fields(report::provenance_fields(provenance_of(o)), fields);
   report::append_fields(identity_fields(o), fields);
   fields.emplace_back("invalid", o.is_invalid);
   fields.emplace_back("could_miss_share_of_blocks",
-                      report::look(found, {"could_miss", "share_of_blocks"}));
+                      f.missed ? json(f.missed->share_of_blocks) : json());
   fields.emplace_back("baseline_error_rate", o.baseline_errors.rate());
   fields.emplace_back("candidate_error_rate", o.candidate_errors.rate());
-  fields.emplace_back("top_error", report::text_or_null(o.candidate_errors.top_error));
+  fields.emplace_back("top_error", o.candidate_errors.top_error);
   return fields;
 }
 
-std::string optional_text(const json& value) {
-  return value.is_null() ? "" : value.get<std::string>();
+assessment assessment_in(const saved_assessment& a) {
+  return {.effect = a.worsening,
+          .least = a.least,
+          .most = a.most,
+          .blind_spot = a.smallest_detectable,
+          .p_value = a.p_value};
 }
 
-double number_or(const json& value, double if_null) {
-  return value.is_null() ? if_null : value.get<double>();
-}
-
-assessment assessment_in(const json& j) {
-  constexpr double infinite = std::numeric_limits<double>::infinity();
-  return {.effect = number_or(j.at("worsening"), infinite),
-          .least = number_or(j.at("least"), -infinite),
-          .most = number_or(j.at("most"), infinite),
-          .blind_spot = number_or(j.at("smallest_detectable"), infinite),
-          .p_value = number_or(j.at("p_value"), 1)};
-}
-
-decision decision_in(const json& verdict, const std::string& file) {
-  const auto name = verdict.get<std::string>();
+decision decision_in(const std::string& name, const std::string& file) {
   for (const decision d :
        {decision::pass, decision::warning, decision::inconclusive, decision::regression}) {
     if (name == name_of(d)) return d;
@@ -140,89 +130,79 @@ decision decision_in(const json& verdict, const std::string& file) {
   report::refuse_result(file, "unknown verdict " + name);
 }
 
-std::optional<side_identity> identity_in(const json& j) {
-  if (j.is_null()) return std::nullopt;
-  return side_identity{
-      optional_text(j.at("client_fingerprint")), optional_text(j.at("binary_fingerprint")),
-      optional_text(j.at("lockmark_version")),   optional_text(j.at("server_version")),
-      optional_text(j.at("client_version")),     j.at("partial")};
+std::optional<side_identity> identity_in(const std::optional<saved_side>& s) {
+  if (!s) return std::nullopt;
+  return side_identity{s->client_fingerprint, s->binary_fingerprint, s->lockmark_version,
+                       s->server_version,     s->client_version,     s->partial};
 }
 
-resource_comparison resource_in(const json& j, const std::string& file) {
-  const auto use_in = [](const json& side) -> resource_comparison::use {
-    const auto bounded = [](const json& n) {
-      return std::clamp<std::int64_t>(report::whole_number(n), INT32_MIN, INT32_MAX);
-    };
-    return {bounded(side.at("peak")), bounded(side.at("growth"))};
-  };
-  return {j.at("name"), use_in(j.at("baseline")), use_in(j.at("candidate")),
-          decision_in(j.at("verdict"), file), optional_text(j.at("why"))};
+resource_comparison::use use_in(const stored::resource_use& side) {
+  const auto bounded = [](double n) { return std::llround(std::clamp(n, -1e9, 1e9)); };
+  return {bounded(side.peak), bounded(side.growth)};
 }
 
-finding finding_in(const json& j, const std::string& file) {
+finding finding_in(const saved_metric& m, const std::string& file) {
   finding f;
-  f.of = {j.at("name"), j.at("higher_is_better"), j.at("tolerated"), j.at("exact")};
-  const std::optional<metric> same = metric_named(f.of.name);
-  if (!same) report::refuse_result(file, "unknown metric " + f.of.name);
+  f.of = {m.name, m.higher_is_better, m.tolerated, m.exact};
+  const std::optional<metric> same = metric_named(m.name);
+  if (!same) report::refuse_result(file, "unknown metric " + m.name);
+  if (std::isnan(m.baseline + m.candidate)) report::refuse_result(file, m.name + " has no value");
   f.of.summary = same->summary;
-  f.how = decision_in(j.at("verdict"), file);
-  f.why = optional_text(j.at("why"));
-  f.baseline = j.at("baseline");
-  f.candidate = j.at("candidate");
-  f.baseline_not_granted = report::is_true(report::look(j, {"not_granted", "baseline"}));
-  f.candidate_not_granted = report::is_true(report::look(j, {"not_granted", "candidate"}));
-  f.pairs = report::whole_count(j.at("pairs"));
-  f.suspicious = j.at("suspicious");
-  f.shown = assessment_in(j.at("assessment"));
-  f.is_change_known = report::look(j, {"change_known"}) != false;
-  f.may_be_larger = report::is_true(report::look(j, {"is_lower_bound"}));
-  f.margin = report::real_of(report::look(j, {"margin"}));
-  f.is_cut_short = report::is_true(report::look(j, {"stopped_early"}));
-  if (const json& missed = report::look(j, {"could_miss"}); !missed.is_null()) {
-    f.missed = {missed.at("factor"), missed.at("share_of_blocks"), missed.at("share_of_processes")};
-  }
+  f.how = decision_in(m.verdict, file);
+  f.why = m.why;
+  f.baseline = m.baseline;
+  f.candidate = m.candidate;
+  f.baseline_not_granted = m.not_granted.baseline;
+  f.candidate_not_granted = m.not_granted.candidate;
+  f.pairs = m.pairs;
+  f.suspicious = m.suspicious;
+  f.shown = assessment_in(m.assessment);
+  f.is_change_known = m.change_known;
+  f.may_be_larger = m.is_lower_bound;
+  f.margin = m.margin;
+  f.is_cut_short = m.stopped_early;
+  if (const auto& [factor, blocks, processes] = m.could_miss; factor > 0)
+    f.missed = {factor, blocks, processes};
   return f;
 }
 
-outcome outcome_in(const json& j, const std::string& file) {
+outcome outcome_in(const saved_gate& s, const std::string& file) {
   outcome o;
-  o.job = j.at("job");
-  o.baseline = j.at("baseline");
-  o.candidate = j.at("candidate");
-  o.commit = optional_text(report::look(j, {"commit"}));
-  o.started_utc = j.at("started_utc");
-  o.took_s = j.at("took_s");
-  o.seed = report::whole_count(j.at("seed"));
-  o.order = j.at("order");
-  for (const json& both : j.at("runs")) {
-    o.runs.emplace_back(optional_text(both.at("baseline")), optional_text(both.at("candidate")));
-  }
-  o.provenance = j.at("provenance");
-  o.stored = optional_text(j.at("stored_baseline"));
+  o.job = s.job;
+  o.baseline = s.baseline;
+  o.candidate = s.candidate;
+  o.commit = s.commit;
+  o.started_utc = s.started_utc;
+  o.took_s = s.took_s;
+  o.seed = s.seed;
+  o.order = s.order;
+  for (const auto& both : s.runs) o.runs.emplace_back(both.baseline, both.candidate);
+  o.stored = s.stored_baseline;
   conclusion& c = o.found;
-  c.how = decision_in(j.at("verdict"), file);
-  for (const json& reason : j.at("reasons")) c.reasons.push_back(reason.get<std::string>());
-  if (j.contains("brief_notes")) j.at("brief_notes").get_to(c.brief_notes);
-  for (const json& note : j.at("notes")) c.notes.push_back(note.get<std::string>());
-  for (const json& one : j.at("metrics")) c.metrics.push_back(finding_in(one, file));
-  if (!j.at("control").is_null()) c.control = assessment_in(j.at("control"));
-  c.violations = report::whole_count(j.at("violations"));
-  c.pairs = report::whole_count(j.at("pairs"));
-  c.stored = report::count_of(report::look(j, {"stored_runs"}));
-  c.rounds = report::count_of(report::look(j, {"rounds"}));
-  o.baseline_identity = identity_in(report::look(j, {"sides", "baseline"}));
-  o.candidate_identity = identity_in(report::look(j, {"sides", "candidate"}));
-  o.is_identical = report::is_true(report::look(j, {"identical"}));
-  o.is_invalid = report::is_true(report::look(j, {"invalid"}));
-  o.baseline_errors = errors_of_side(report::look(j, {"errors", "baseline"}));
-  o.candidate_errors = errors_of_side(report::look(j, {"errors", "candidate"}));
-  // Both are missing before format 1.6.
-  for (const json& one : report::look(j, {"resources"}))
-    o.resources.push_back(resource_in(one, file));
-  for (const json& text : report::look(j, {"changes"}))
-    o.changes.push_back(text.get<std::string>());
+  c.how = decision_in(s.verdict, file);
+  c.reasons = s.reasons;
+  c.notes = s.notes;
+  c.brief_notes = s.brief_notes;
+  for (const saved_metric& one : s.metrics) c.metrics.push_back(finding_in(one, file));
+  if (s.control) c.control = assessment_in(*s.control);
+  c.violations = s.violations;
+  c.pairs = s.pairs;
+  c.stored = s.stored_runs;
+  c.rounds = s.rounds;
+  o.baseline_identity = identity_in(s.sides.baseline);
+  o.candidate_identity = identity_in(s.sides.candidate);
+  o.is_identical = s.identical;
+  o.is_invalid = s.invalid;
+  const auto& [before, after] = s.errors;
+  o.baseline_errors = {before.failed, before.calls, before.top_error};
+  o.candidate_errors = {after.failed, after.calls, after.top_error};
+  for (const saved_resource& r : s.resources) {
+    o.resources.push_back(
+        {r.name, use_in(r.baseline), use_in(r.candidate), decision_in(r.verdict, file), r.why});
+  }
+  o.changes = s.changes;
   // The other obligations follow from the fields above.
-  o.checks = verdicts::read_obligations(report::look(j, {"conclusion"})).where([](const auto& one) {
+  o.checks = verdicts::read_obligations(s.conclusion).where([](const auto& one) {
     if (one.of == verdicts::kind::completed) return one.is != verdicts::state::proven;
     return one.of != verdicts::kind::no_regression || !one.subject.empty();
   });
@@ -231,22 +211,24 @@ outcome outcome_in(const json& j, const std::string& file) {
       c.how == decision::warning &&
       std::ranges::count(c.metrics, decision::regression, &finding::how) > 0;
   if (hides_regression) c.how = decision::regression;
-  o.only_warns = hides_regression || report::is_true(report::look(j, {"only_warns"}));
+  o.only_warns = hides_regression || s.only_warns;
   return o;
 }
 
 }  // namespace
 
 report::record identity_fields(const outcome& o) {
-  const json from = identity_json(o.baseline_identity), to = identity_json(o.candidate_identity);
-  return {{"baseline_client_fingerprint", report::look(from, {"client_fingerprint"})},
-          {"candidate_client_fingerprint", report::look(to, {"client_fingerprint"})},
-          {"baseline_binary_fingerprint", report::look(from, {"binary_fingerprint"})},
-          {"candidate_binary_fingerprint", report::look(to, {"binary_fingerprint"})},
-          {"baseline_fingerprint_partial", report::look(from, {"partial"})},
-          {"candidate_fingerprint_partial", report::look(to, {"partial"})},
-          {"identical", to.is_null() ? json() : json(o.is_identical)},
-          {"baseline_server_version", report::look(from, {"server_version"})}};
+  const side_identity from = o.baseline_identity.value_or(side_identity{});
+  const side_identity to = o.candidate_identity.value_or(side_identity{});
+  using report::text_or_null;
+  return {{"baseline_client_fingerprint", text_or_null(from.client_fingerprint)},
+          {"candidate_client_fingerprint", text_or_null(to.client_fingerprint)},
+          {"baseline_binary_fingerprint", text_or_null(from.binary_fingerprint)},
+          {"candidate_binary_fingerprint", text_or_null(to.binary_fingerprint)},
+          {"baseline_fingerprint_partial", o.baseline_identity ? json(from.is_partial) : json()},
+          {"candidate_fingerprint_partial", o.candidate_identity ? json(to.is_partial) : json()},
+          {"identical", o.candidate_identity ? json(o.is_identical) : json()},
+          {"baseline_server_version", text_or_null(from.server_version)}};
 }
 
 json outcome_json(const outcome& o, const verdicts::verdict& v) {
@@ -299,20 +281,17 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
 std::string outcome_csv(const outcome& o, const verdicts::verdict& v) {
   std::vector<report::record> records;
   records.reserve(o.found.metrics.size());
-  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, v, metric_json(f)));
-  if (records.empty()) records.push_back(metric_record(o, v, json()));
+  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, v, f));
+  if (records.empty()) records.push_back(metric_record(o, v, {}));
   return report::csv_document(records.front(), records, v);
 }
 
 outcome read_outcome(std::string_view json_text, const std::string& file) {
   const json saved = report::parse_result(json_text, file, "schema_version", "a gate.json");
-  try {
-    outcome o = outcome_in(saved, file);
-    o.saved_json = json_text;
-    return o;
-  } catch (const json::exception& e) {
-    report::refuse_result(file, e.what());
-  }
+  outcome o = outcome_in(report::decode_result<saved_gate>(saved, file), file);
+  o.provenance = stored::member_of(saved, "provenance");
+  o.saved_json = json_text;
+  return o;
 }
 
 }  // namespace lockmark::gate

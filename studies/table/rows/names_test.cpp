@@ -1,6 +1,7 @@
 // The names of external clients, and the provenance in the reports of runs.
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/testing/edited.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
@@ -16,10 +17,10 @@ using testing::Not;
 recorded_run run_with_client(const char* lock, const std::map<std::string, std::string>& options,
                              const char* label = nullptr) {
   recorded_run one{"run", run::to_json(run::sample_run{}.r)};
-  one.content.merge_patch(sample_origin());
-  one.content["run"]["lock"] = lock;
-  one.content["provenance"]["lock_options"] = options;
-  if (label != nullptr) one.content["provenance"]["server"]["client.label"] = label;
+  edited(one).content.merge_patch(sample_origin());
+  edited(one).content["run"]["lock"] = lock;
+  edited(one).content["provenance"]["lock_options"] = options;
+  if (label != nullptr) edited(one).content["provenance"]["server"]["client.label"] = label;
   return one;
 }
 
