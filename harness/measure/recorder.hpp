@@ -146,6 +146,22 @@ struct interval {
     return s == series::response ? failed_response : failed_service;
   }
   // Of all attempts that ended in it. A dropped attempt counts as a response without a grant.
+  // For a job that writes, these cover the whole operation.
+  std::uint64_t successful() const {
+    return counts[counter::granted] -
+           std::min(counts[counter::granted], writes.endings.unsuccessful());
+  }
+  stats::quantile_ns latency_at(double q) const {
+    const stats::attempts responses = all_attempts(series::response);
+    const auto failed_writes = static_cast<std::int64_t>(writes.endings.unsuccessful());
+    if (!writes.operation && failed_writes == 0) return responses.at_quantile(q);
+    stats::failed_times failed_times = writes.failed;
+    failed_times.merge(failed_response.times);
+    const stats::histogram none;
+    return stats::attempts{writes.operation ? *writes.operation : none,
+                           responses.censored + failed_writes, &failed_times}
+        .at_quantile(q);
+  }
   stats::attempts all_attempts(series s) const {
     const std::uint64_t dropped = s == series::response ? counts[counter::dropped] : 0;
     // An attempt that never left the backlog has no service time.

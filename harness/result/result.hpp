@@ -53,6 +53,10 @@ struct timeline_point {
   stats::quantile_ns response_p99;
   std::int64_t timer_lag_p99_ns = 0;
   std::uint64_t scheduled = 0;
+  // For a job that writes, these cover the whole operation.
+  std::uint64_t successful = 0;
+  stats::quantile_ns latency_p50{};
+  stats::quantile_ns latency_p99{};
 };
 
 // A deliberate or accidental event of the run: a stretch of its timeline.
@@ -147,7 +151,9 @@ struct result {
   std::string workload;
   std::string target;  // redacted
   std::string topology;
-  bool has_server = true;  // false: the target is only an external client's command
+  std::string topology_kind{};  // if `topology` is a URL
+  std::string reimplements{};   // "Redisson", for a built-in copy of that library's lock
+  bool has_server = true;       // false: the target is only an external client's command
   features lock_has;
   safety promises = safety::none;
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
@@ -222,6 +228,9 @@ struct result {
 
   double window_s() const { return static_cast<double>(window_ns) / 1e9; }
   double tps() const { return window_ns > 0 ? static_cast<double>(found.grants) / window_s() : 0; }
+  const std::string& cluster_label() const {
+    return topology_kind.empty() ? topology : topology_kind;
+  }
   std::uint64_t attempts() const { return totals.counts.attempts(); }
   double success_rate() const {
     const auto all = static_cast<double>(totals.counts.due());

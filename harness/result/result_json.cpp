@@ -37,6 +37,8 @@ json run_section(const result& r) {
   j["features"] = to_string(features_of(r));
   j["workload"] = r.workload;
   j["topology"] = r.topology;
+  j["topology_kind"] = r.cluster_label();
+  j["reimplements"] = text(r.reimplements);
   j["target"] = r.target;
   j["arguments"] = r.arguments;
   j["seed"] = r.job.seed;

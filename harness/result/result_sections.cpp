@@ -108,6 +108,7 @@ json fairness_section(const result& r) {
       by_client.empty() ? json() : json(*std::max_element(by_client.begin(), by_client.end()));
   j["grants_per_client"] =
       by_client.empty() || by_client.size() > most_clients_listed ? json() : json(by_client);
+  j["clients_without_grant"] = by_client.empty() ? json() : json(std::ranges::count(by_client, 0U));
   j["worst_success"] = worst_success(r);
   j["worst_response"] = worst_response(r);
   j["starvation"] = messages_json(r.starvation());

@@ -142,6 +142,9 @@ void collector::add_point(const interval& whole, double at_s) {
   p.not_granted = whole.counts.due() - p.granted;
   p.response_p50 = responses.at_quantile(0.5);
   p.response_p99 = responses.at_quantile(0.99);
+  p.successful = whole.successful();
+  p.latency_p50 = whole.latency_at(0.5);
+  p.latency_p99 = whole.latency_at(0.99);
   p.timer_lag_p99_ns = whole[series::timer_lag].value_at_quantile(0.99);
   timeline_.push_back(p);
   bootstrap_.add(responses.granted, responses.censored);

@@ -76,6 +76,8 @@ result blank_result(const setup& s) {
   r.workload = s.workload.name;
   r.target = s.target;
   r.topology = s.topology;
+  r.topology_kind = s.topology_kind;
+  r.reimplements = s.reimplements;
   r.has_server = !s.external || s.external->has_server;
   r.scenario = s.scenario;
   r.arguments = s.arguments;

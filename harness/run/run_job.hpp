@@ -53,6 +53,8 @@ struct setup {
   std::string run_id;
   std::string target;  // redacted
   std::string topology;
+  std::string topology_kind{};  // if `topology` is a URL
+  std::string reimplements{};   // "Redisson", for a built-in copy of that library's lock
   std::string scenario{};
   std::vector<std::string> arguments{};
   std::vector<std::string> limits{};  // as in result

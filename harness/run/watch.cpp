@@ -204,10 +204,10 @@ void watch::show_progress(phase now, double elapsed_s, double fraction) {
   granted_before_at_ = loop_.now();
   if (const timeline_point* last = collector_.last_point(); last && last->attempts > 0) {
     p.has_point = true;
-    p.success_rate =
-        static_cast<double>(last->granted) / static_cast<double>(last->granted + last->not_granted);
-    p.response_p50 = last->response_p50;
-    p.response_p99 = last->response_p99;
+    p.success_rate = static_cast<double>(last->successful) /
+                     static_cast<double>(last->granted + last->not_granted);
+    p.response_p50 = last->latency_p50;
+    p.response_p99 = last->latency_p99;
   }
   setup_.on_progress(p);
 }

@@ -31,6 +31,14 @@ void upgrade_gaps(run_record& r) {
   if (cause.message.id == "bottleneck_lease_gaps") r.earlier.lease_gaps = cause.message;
 }
 
+// These fields are new in 1.22.
+void derive_new_fields(run_record& r) {
+  if (r.run.topology_kind.empty()) r.run.topology_kind = r.run.topology;
+  fairness_section& f = r.fairness;
+  if (!f.clients_without_grant && !f.grants_per_client.empty())
+    f.clients_without_grant = std::ranges::count(f.grants_per_client, 0U);
+}
+
 }  // namespace
 
 run_record load_run(const json& content) {
@@ -40,6 +48,7 @@ run_record load_run(const json& content) {
   };
   upgrade_texts(r);
   upgrade_limits(r);
+  derive_new_fields(r);
   if (lacks("/verdict/progress/unserved")) upgrade_gaps(r);
   r.earlier.lacks_faults = lacks("/faults");
   r.earlier.lacks_deadlocks = lacks("/deadlocks");

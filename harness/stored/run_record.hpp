@@ -18,15 +18,16 @@ using number = optional<double>;
 
 struct run_section {
   string id, scenario, lock, implementation, workload, topology, target, loop, started_utc;
-  string status, why, short_why, connections = "auto";
+  string topology_kind, reimplements, status, why, short_why, connections = "auto";
   vector<string> arguments;
   uint64_t instances = 0, clients_per_instance = 0, keys = 0;
   std::int64_t wait_ns = 0, rtt_ns = 0, rtt_jitter_ns = 0;
   double window_s = 0, warmup_s = 0;
   bool complete = false;
   LOCKMARK_FIELDS(id, scenario, lock, implementation, workload, topology, target, loop, started_utc,
-                  status, why, short_why, connections, arguments, instances, clients_per_instance,
-                  keys, wait_ns, rtt_ns, rtt_jitter_ns, window_s, warmup_s, complete)
+                  topology_kind, reimplements, status, why, short_why, connections, arguments,
+                  instances, clients_per_instance, keys, wait_ns, rtt_ns, rtt_jitter_ns, window_s,
+                  warmup_s, complete)
 
   uint64_t clients() const { return instances * clients_per_instance; }
   bool is_closed_loop() const { return loop == "closed"; }
@@ -333,7 +334,7 @@ struct waits_section {
 
 struct fairness_section {
   number jain_windowed, owner_change_share, longest_wait_ns;
-  optional<uint64_t> grants_per_client_min;
+  optional<uint64_t> grants_per_client_min, clients_without_grant;
   uint64_t grants_per_client_max = 0;
   vector<uint64_t> grants_per_client;
   struct client_success {
@@ -344,8 +345,8 @@ struct fairness_section {
   latencies worst_response;
   vector<message> starvation;
   LOCKMARK_FIELDS(jain_windowed, owner_change_share, longest_wait_ns, grants_per_client_min,
-                  grants_per_client_max, grants_per_client, worst_success, worst_response,
-                  starvation)
+                  clients_without_grant, grants_per_client_max, grants_per_client, worst_success,
+                  worst_response, starvation)
 };
 
 struct cost_section {

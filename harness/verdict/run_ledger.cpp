@@ -336,21 +336,8 @@ class run_evidence {
     }
     if (verdict_.saturated) return message{"verdict_saturated", {}};
     if (r_.writes.fell_behind) return message{"verdict_commits_behind", {}};
-    if (has_shut_out_client()) return message{"verdict_shut_out", {}};
+    if (has_shut_out_client(r_)) return message{"verdict_shut_out", {}};
     return std::nullopt;
-  }
-
-  // Such a client finishes few attempts or none, so it barely lowers the success rate.
-  bool has_shut_out_client() const {
-    const stored::fairness_section& f = r_.fairness;
-    const bool always_failed =
-        f.worst_success.granted == 0 && f.worst_success.attempts >= attempts_of_shut_out_client;
-    const bool was_passed_over = r_.run.is_closed_loop() && r_.stages.empty() &&
-                                 f.grants_per_client_min == 0 &&
-                                 f.grants_per_client_max >= grants_beside_shut_out_client;
-    const bool waited_throughout = f.grants_per_client_min == 0 && f.grants_per_client_max > 1 &&
-                                   f.longest_wait_ns.value_or(0) / 1e9 >= window_s();
-    return always_failed || was_passed_over || waited_throughout;
   }
 
   // A job with a fault asks whether exclusion survives it. Earlier formats keep their reservation.
@@ -389,6 +376,18 @@ class run_evidence {
 };
 
 }  // namespace
+
+bool has_shut_out_client(const stored::run_record& run) {
+  const stored::fairness_section& f = run.fairness;
+  const bool always_failed =
+      f.worst_success.granted == 0 && f.worst_success.attempts >= attempts_of_shut_out_client;
+  const bool was_passed_over = run.run.is_closed_loop() && run.stages.empty() &&
+                               f.grants_per_client_min == 0 &&
+                               f.grants_per_client_max >= grants_beside_shut_out_client;
+  const bool waited_throughout = f.grants_per_client_min == 0 && f.grants_per_client_max > 1 &&
+                                 f.longest_wait_ns.value_or(0) / 1e9 >= run.run.window_s;
+  return always_failed || was_passed_over || waited_throughout;
+}
 
 ledger plan_of_run(const std::vector<std::string>& limits) {
   ledger plan;

@@ -14,6 +14,9 @@ ledger plan_of_run(const std::vector<std::string>& limits);
 
 ledger ledger_of_run(const stored::run_record& run);
 
+// Such a client finishes few attempts or none, so it barely lowers the success rate.
+bool has_shut_out_client(const stored::run_record& run);
+
 // Writes `conclusion` into a run.json, and withdraws `verdict.held` and `verdict.valid` if the run
 // has not earned them. `limits` has one obligation for each limit, with the limit as its subject.
 void add_conclusion(nlohmann::ordered_json& content, const ledger& limits);

@@ -22,6 +22,7 @@
 #include "runner/execution/traces.hpp"
 #include "runner/execution/verdict_setup.hpp"
 #include "runner/jobs/limits.hpp"
+#include "runner/jobs/row_labels.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
@@ -298,7 +299,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .holders = holders,
                .run_id = run_id,
                .target = where.redacted,
-               .topology = where.topology};
+               .topology = where.topology,
+               .topology_kind = where.topology.find("://") == std::string::npos ? "" : where.kind,
+               .reimplements = library_of(lock.name, lock.algorithm)};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   set_up_verdicts(where, s);
   resource.attach(s, url);

@@ -27,12 +27,18 @@ report::row with_backend_labels(report::row r) {
   }
   if (!r.is_unmeasured())
     r.is_pipelined = r.connections == "shared" && !r.has_one_client_per_instance;
+  r.reimplements = library_of(r.lock, r.implementation);
+  return r;
+}
+
+std::string library_of(std::string_view lock, std::string_view implementation) {
+  if (backend_of(lock) == "exec") return "";
   for (const backend& b : backends::all) {
     for (const std::string_view library : lockmark::split(b.libraries, ',')) {
-      if (r.implementation.starts_with(library)) r.reimplements = library;
+      if (!library.empty() && implementation.starts_with(library)) return std::string(library);
     }
   }
-  return r;
+  return "";
 }
 
 }  // namespace lockmark::cli

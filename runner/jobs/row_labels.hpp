@@ -8,4 +8,7 @@ namespace lockmark::cli {
 // Resolves the connection mode `auto`, and names the library that a built-in lock imitates.
 report::row with_backend_labels(report::row r);
 
+// The library that a built-in lock reimplements. Empty for any other lock.
+std::string library_of(std::string_view lock, std::string_view implementation);
+
 }  // namespace lockmark::cli

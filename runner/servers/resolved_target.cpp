@@ -52,7 +52,7 @@ resolved_target at(const std::string& url, const std::string& topology) {
   p.url = url;
   p.redacted = where.redacted();
   p.form = form_of(where);
-  p.topology = topology.empty() ? topology_of(where) : topology;
+  p.kind = p.topology = topology.empty() ? topology_of(where) : topology;
   return p;
 }
 

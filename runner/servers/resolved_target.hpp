@@ -19,6 +19,7 @@ struct resolved_target {
   std::string redacted;  // for display and files
   std::string form;      // as in the locks' declarations: "redis-cluster", "memory"
   std::string topology;  // the same, or its name in a targets file
+  std::string kind{};    // the topology before a command names it otherwise
   // Between those servers, and outlives them: null if no fault cuts links between them.
   std::unique_ptr<inject::server_links> between;
   std::optional<local::cluster> own;  // servers with the lifetime of this target

@@ -205,6 +205,7 @@ report::output table_record::output(language in, bool wide) const {
     }
     report::test_case& c =
         result.cases.emplace_back(*std::ranges::min_element(cases, {}, &report::test_case::grade));
+    report::set_headline(r, c);
     const verdicts::verdict v = r.verdict();
     report::set_result(c, v,
                        v.type() == c.type && v.exit_status() != 0 ? std::string(c.message) : "");

@@ -16,8 +16,11 @@ struct saved_interval {
   stored::number at_s;
   double length_s = 0;
   std::uint64_t scheduled = 0;
+  std::uint64_t committed = 0;
   stored::time_value response_p50_ns, response_p99_ns;
-  LOCKMARK_FIELDS(at_s, length_s, scheduled, response_p50_ns, response_p99_ns)
+  stored::time operation_p50_ns, operation_p99_ns;
+  LOCKMARK_FIELDS(at_s, length_s, scheduled, committed, response_p50_ns, response_p99_ns,
+                  operation_p50_ns, operation_p99_ns)
 };
 
 std::optional<stretch> parse(const std::string& line) try {
@@ -26,8 +29,9 @@ std::optional<stretch> parse(const std::string& line) try {
   const auto counts = stored::decode<stored::counts_section>(content);
   if (!saved.at_s) return std::nullopt;
   stretch s{*saved.at_s, saved.length_s, counts.attempts, counts.dropped, saved.scheduled};
-  s.p50_ns = static_cast<double>(saved.response_p50_ns.ns);
-  s.p99_ns = static_cast<double>(saved.response_p99_ns.ns);
+  s.p50_ns = static_cast<double>(saved.operation_p50_ns.value_or(saved.response_p50_ns).ns);
+  s.p99_ns = static_cast<double>(saved.operation_p99_ns.value_or(saved.response_p99_ns).ns);
+  s.committed = saved.committed;
   for (std::size_t e = 0; e < endings.size(); ++e) s.ended[e] = counts.*endings[e].count;
   return s;
 } catch (const json::exception&) {
@@ -39,6 +43,7 @@ void add(stretch& to, const stretch& more) {
   to.attempts += more.attempts;
   to.dropped += more.dropped;
   to.scheduled += more.scheduled;
+  to.committed += more.committed;
   to.p50_ns = std::max(to.p50_ns, more.p50_ns);
   to.p99_ns = std::max(to.p99_ns, more.p99_ns);
   for (std::size_t e = 0; e < endings.size(); ++e) to.ended[e] += more.ended[e];

@@ -46,9 +46,11 @@ struct stretch {
   std::uint64_t dropped = 0;    // open loop: due, but the backlog was full
   std::uint64_t scheduled = 0;  // open loop: due; 0 in older runs
   std::array<std::uint64_t, endings.size()> ended{};
-  // Response times of all attempts. Joined stretches have the highest value of their parts.
+  // Latencies of all attempts, or of whole operations in a job that writes. Joined stretches have
+  // the highest value of their parts.
   double p50_ns = 0;
   double p99_ns = 0;
+  std::uint64_t committed = 0;
 
   std::uint64_t granted() const { return ended[0]; }
   std::uint64_t not_granted() const { return attempts > ended[0] ? attempts - ended[0] : 0; }

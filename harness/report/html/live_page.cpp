@@ -66,6 +66,7 @@ json timeline_data(const std::vector<stretch>& timeline, chart_sheet& sheet) {
   data["rates"] =
       live_chart("live-rates", false,
                  {{"granted", [](const stretch& s) { return per_second(s.granted(), s); }},
+                  {"committed", [](const stretch& s) { return per_second(s.committed, s); }},
                   {"offered", [](const stretch& s) { return per_second(s.scheduled, s); }},
                   {"not granted", [](const stretch& s) { return per_second(s.not_granted(), s); }},
                   {"dropped", [](const stretch& s) { return per_second(s.dropped, s); }}},

@@ -110,7 +110,7 @@ void add_verdict(const subject& s, json& data) {
 void add_figures(const subject& s, json& data) {
   const row& r = s.in_table;
   const auto entry = [&](double q) -> json {
-    const quantile found = quantile_of(s, s.run.quantiles.response, q);
+    const quantile found = quantile_of(s, known_figure(r.headline("p50")).series(s.run), q);
     return {{"text", found.text}, {"interval", found.interval}};
   };
   data["tps"] = r.cell("tps");
@@ -120,10 +120,15 @@ void add_figures(const subject& s, json& data) {
   data["p99"] = entry(0.99);
   data["quantiles"] = quantile_rows(s);
   data["tiles"] = json::array();
-  if (has_refused_percentile(r)) {
+  if (needs_grants_text(r)) {
     data["tiles"].push_back({{"head", "p50 of the grants"},
-                             {"text", r.cell("granted_p50")},
+                             {"text", r.cell(r.headline("granted_p50"))},
                              {"note", "grants only: " + grants_text(r)}});
+  }
+  if (r.has_unserved_clients()) {
+    data["tiles"].push_back({{"head", "unserved clients"},
+                             {"text", r.cell("unserved_clients")},
+                             {"note", "never got the lock, and are not in the latencies"}});
   }
   if (r["late_grants"].value > 0) {
     const std::string overrun = time_text(s.run.late_grants.max_overrun_ns);
@@ -139,7 +144,7 @@ void add_figures(const subject& s, json& data) {
     if (f.column.head.empty()) continue;
     // Beside other runs; a quantile with its interval below it in small type.
     const quantile shown =
-        f.q > 0 ? quantile_of(s, s.run.quantiles.response, f.q) : quantile{r.cell(f.name)};
+        f.q > 0 ? quantile_of(s, f.series(s.run), f.q) : quantile{r.cell(f.name)};
     data[f.of_verdict ? "verdict_cells" : "cells"].push_back(
         {{"text", shown.text}, {"interval", shown.interval == "-" ? "" : shown.interval}});
   }

@@ -9,13 +9,16 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/read.hpp"
+#include "harness/report/rows/row.hpp"
 #include "harness/report/test_case.hpp"
 
 namespace lockmark::report {
 
 // Throws usage_error if run.json is incomplete.
 test_case test_case_of(const recorded_run& run);
+
+// Sets the row's headline metrics as properties.
+void set_headline(const row& r, test_case& c);
 
 // A run that was requested but could not be measured.
 test_case unmeasured(std::string scenario, std::string name, const std::string& why);

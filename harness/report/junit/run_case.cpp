@@ -37,6 +37,13 @@ std::string message_of_run(const recorded_run& run, const row& r, const verdicts
 
 }  // namespace
 
+void set_headline(const row& r, test_case& c) {
+  for (const auto& field : headline_fields(r)) {
+    std::erase_if(c.properties, [&field](const auto& old) { return old.first == field.first; });
+    if (!field.second.is_null()) c.properties.emplace_back(field.first, shown(field.second));
+  }
+}
+
 test_case test_case_of(const recorded_run& run) {
   const row r = row_of(run);
   test_case c;
@@ -45,6 +52,7 @@ test_case test_case_of(const recorded_run& run) {
   c.seconds = run.run.window_s + run.run.warmup_s;
   c.started_utc = run.run.started_utc;
   add_properties(run, c);
+  set_headline(r, c);
   const verdicts::verdict v = r.verdict();
   set_result(c, v, message_of_run(run, r, v));
   if (r.progress_note) c.properties.emplace_back("progress", r.progress);

@@ -57,7 +57,7 @@ void review_noise(row& r, const std::vector<row>& rows, bool is_overview) {
   const bool matters =
       (shows(peak_scenario) && gain("tps") > noise::reserved_tps_gain) ||
       ((shows(latency_scenario) || shows_tail) && gain("p50") > noise::reserved_median_gain) ||
-      (shows_tail && noise_may_hide_winner(r, known_figure(r.latency_metric("p99")), rows));
+      (shows_tail && noise_may_hide_winner(r, known_figure(r.headline("p99")), rows));
   if (matters) {
     return r.obligations.refute(
         kind::full_speed,

@@ -12,6 +12,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/check/progress_thresholds.hpp"
 #include "harness/report/text/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -82,6 +83,13 @@ reading recovery(saved r) {
   };
   if (std::ranges::none_of(r.faults, is_open)) return recovery_of(worst);
   return {std::ranges::max(r.faults, {}, &stored::fault::blocked_ns).blocked_ns, true};
+}
+
+// In an open loop or a ramp, or after a long think time, a client without a grant may not have
+// asked.
+reading unserved_clients(saved r) {
+  if (!r.run.is_closed_loop() || !r.stages.empty() || r.standby) return {};
+  return verdicts::has_shut_out_client(r) ? of(r.fairness.clients_without_grant) : reading{0};
 }
 
 // A server may break a deadlock before the checker sees its cycle.
@@ -374,6 +382,31 @@ constexpr std::array registry{
            .column = {"operation p99", "整个操作 p99", "", 13, true},
            .csv = "operation_p99_ns",
            .json = "/operation_ns/p99"},
+    figure{.name = "operation_p90",
+           .words = "p90 latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::writes,
+           .q = 0.9,
+           .series = operations},
+    figure{.name = "operation_max",
+           .words = "maximum latency of the whole operation",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::writes,
+           .read = [](saved r) { return of(operations(r).max_ns); }},
+    figure{.name = "committed_p50",
+           .words = "p50 latency of the operations that committed",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::writes,
+           .read = [](saved r) { return of(operations(r).of_grants.p50_ns); }},
+    figure{.name = "committed_p99",
+           .words = "p99 latency of the operations that committed",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::writes,
+           .read = [](saved r) { return of(operations(r).of_grants.p99_ns); }},
     figure{.name = "retries",
            .words = "retries per attempt",
            .in = unit::number,
@@ -418,7 +451,12 @@ constexpr std::array registry{
            .read = deadlock_count,
            .csv = "deadlocks",
            .json = "/deadlocks"},
-
+    figure{.name = "unserved_clients",
+           .words = "clients that never got the lock",
+           .in = unit::count,
+           .is = better::less,
+           .read = unserved_clients,
+           .is_per_run = true},
 };
 
 std::string folded_name(std::string_view name) {

@@ -3,7 +3,8 @@
 //
 // To add a figure: write it to run.json, describe it in run.schema.json, add it to
 // stored::run_record, and add its row here.
-// Its CSV column comes after the released ones, whose order is fixed in table.cpp.
+// Its CSV column comes after the released ones, whose order is fixed in table.cpp. To make it a
+// headline metric, also add it to headline.hpp.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +46,7 @@ struct figure {
   double q = 0;
   const stored::latencies& (*series)(const stored::run_record&) = nullptr;
   reading (*read)(const stored::run_record&) = nullptr;
+  bool is_per_run = false;  // several runs have the median of this count, and not its sum
 
   // Its column in tables for people; no column if `head` is empty.
   struct {

@@ -30,7 +30,7 @@ std::vector<reading> known_of(const std::vector<row>& repeats, std::size_t figur
 
 void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
   const std::vector<reading> known = known_of(repeats, at);
-  if (figures()[at].in == unit::count) {
+  if (figures()[at].in == unit::count && !figures()[at].is_per_run) {
     double sum = 0;
     for (const reading& r : known) sum += r.value.value_or(0);
     into.values[at] = known.empty() ? reading{} : reading{sum};
@@ -110,7 +110,7 @@ void merge_progress_and_errors(row& into, const std::vector<row>& repeats) {
 // The figure by which rows are compared, and how good it is: the less, the better.
 const figure& ranked_by(const row& r) {
   if (r["recovery"].value) return known_figure("recovery");
-  return known_figure(r.at_rate ? r.latency_metric("p99") : "tps");
+  return known_figure(r.at_rate ? r.headline("p99") : "tps");
 }
 
 double slowness(const row& r, double value) {

@@ -186,14 +186,30 @@ void row::add_obligations(const verdicts::ledger& of_run) {
 }
 
 bool has_refused_percentile(const row& r) {
-  return std::ranges::any_of(
-      figures(), [&r](const figure& f) { return is_kept_by_operation(f) && r[f.name].refused; });
+  return std::ranges::any_of(figures(), [&r](const figure& f) {
+    return (f.from == source::response || f.from == source::writes) && r[f.name].refused;
+  });
+}
+
+record headline_fields(const row& r) {
+  record fields{{"latency_span", r.writes() ? "operation" : "acquire"}};
+  for (const headline_metric& m : headline_metrics) {
+    const figure& f = known_figure(r.headline(m.name));
+    if (!m.field.empty()) fields.emplace_back(m.field, value_json(f, r[f.name]));
+  }
+  return fields;
+}
+
+bool needs_grants_text(const row& r) {
+  const bool has_bound = r[r.headline("p50")].censored || r[r.headline("p99")].censored;
+  return (has_bound || has_refused_percentile(r)) && r[r.headline("granted_p50")].value;
 }
 
 std::string grants_text(const row& r, std::string_view separator) {
   std::vector<std::string> parts;
   for (const char* name : {"p50", "p99"}) {
-    const std::string metric = fmt::format("granted_{}", name);
+    const std::string granted = fmt::format("granted_{}", name);
+    const std::string_view metric = r.headline(granted);
     if (r[metric].value) parts.push_back(fmt::format("{} {}", name, r.cell(metric)));
   }
   return parts.empty() ? "too few" : joined(parts, {}, separator);
@@ -213,6 +229,8 @@ row row_of(const recorded_run& run) {
   r.run = run.name;
   r.origin = provenance_of_run(run);
   r.topology = topology_of(run.run);
+  r.cluster = run.run.topology_kind;
+  r.reimplements = run.run.reimplements;
   r.scenario = run.run.scenario;
   for (std::size_t i = 0; i < r.values.size(); ++i) r.values[i] = read_figure(figures()[i], run);
   r.operations = operation_rows(run);

@@ -12,9 +12,11 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/report/data/record.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/rows/caveats.hpp"
 #include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/headline.hpp"
 #include "harness/report/rows/read.hpp"
 #include "harness/verdict/verdict.hpp"
 
@@ -74,11 +76,12 @@ struct row {
   std::string shown_name;      // set by named(); read it with name_of_lock()
   provenance origin;
   std::string topology;
+  std::string cluster;         // the `topology` label of its metrics, which is never a URL
   std::string implementation;  // ends with the options, as in "two scripts [release=del]"
   std::string scenario;
   std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
   std::string connections;   // empty if no mode applies
-  std::string reimplements;  // "Redisson" if the lock imitates that library; row_of leaves it empty
+  std::string reimplements;  // "Redisson" if the lock imitates that library
   // Empty unless the job writes.
   std::string write_mode;
   std::string database;  // the product and version that had the rows
@@ -144,11 +147,11 @@ struct row {
     return declares_safety() ? safety_class : "undeclared";
   }
   bool writes() const { return !write_mode.empty(); }
-  // The metric by which rows are compared: for "p99", that of the whole operation if the job
+  // The metric that outputs show under this name: for "p99", that of the whole operation if the job
   // writes.
-  std::string latency_metric(std::string_view percentile) const {
-    return (writes() ? "operation_" : "") + std::string(percentile);
-  }
+  std::string_view headline(std::string_view name) const { return headline_source(name, writes()); }
+  // Its latencies cover only the other clients.
+  bool has_unserved_clients() const { return (*this)["unserved_clients"].value > 0; }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;
@@ -166,7 +169,13 @@ struct row {
 // Whether some percentile of the row falls among refused attempts.
 bool has_refused_percentile(const row& r);
 
-// The latency of the grants alone: "p50 1.2 ms, p99 3.4 ms, max 5.6 ms", or "none".
+// The headline metrics for programs, and `latency_span`: "acquire" or "operation".
+record headline_fields(const row& r);
+
+// A headline percentile is only a bound, and that of the successful attempts is known.
+bool needs_grants_text(const row& r);
+
+// The latency of the successful attempts alone: "p50 1.2 ms, p99 3.4 ms", or "too few".
 std::string grants_text(const row& r, std::string_view separator = ", ");
 
 // The number of a run's violations that are stale fencing tokens without an overlap of holds.

@@ -115,13 +115,7 @@ std::string operation_text(const stored::run_record& run) {
     const bool is_bound = !run.verdict.bound.empty() && affected_metrics_of(run).includes(f);
     parts.push_back(fmt::format("{} {}", name, cell_text(f, read_figure(f, run), is_bound)));
   }
-  const stored::writes_section& w = run.writes;
-  if (w.write_p50_ns) parts.push_back("write p50 " + time_text(w.write_p50_ns));
-  if (w.pool_wait_mean_ns && w.pool_wait_mean_ns->ns > 0)
-    parts.push_back(time_text(w.pool_wait_mean_ns) + " on average for a database connection");
-  if (w.retries_per_attempt > 0)
-    parts.push_back(fmt::format("{:.2f} retries each", *w.retries_per_attempt));
-  return joined(parts);
+  return joined(parts) + operation_parts(run);
 }
 
 std::string burst_text(const stored::burst_section& b) {
@@ -132,6 +126,17 @@ std::string burst_text(const stored::burst_section& b) {
 }
 
 }  // namespace
+
+std::string operation_parts(const stored::run_record& run) {
+  const stored::writes_section& w = run.writes;
+  std::string text;
+  if (w.write_p50_ns) text += ", write p50 " + time_text(w.write_p50_ns);
+  if (w.pool_wait_mean_ns && w.pool_wait_mean_ns->ns > 0)
+    text += ", " + time_text(w.pool_wait_mean_ns) + " on average for a database connection";
+  if (w.retries_per_attempt > 0)
+    text += fmt::format(", {:.2f} retries each", *w.retries_per_attempt);
+  return text;
+}
 
 json load_data(const recorded_run& run) {
   const bool writes = run.has_writes();
@@ -145,7 +150,9 @@ json load_data(const recorded_run& run) {
   std::vector<stored::hot_key> hottest;
   if (run.trace) hottest = run.trace->hottest_keys;
   hottest.resize(std::min(hottest.size(), hottest_keys_shown));
-  return {{"limited_by", run.verdict.bottleneck.text},
+  const std::string& library = run.run.reimplements;
+  return {{"reimplementation", library.empty() ? "" : text_of({"run_reimplemented", {library}})},
+          {"limited_by", run.verdict.bottleneck.text},
           {"also_limited_by", run.verdict.bottleneck.second.text},
           {"slow_tail", run.verdict.bottleneck.tail.text},
           {"server_costs", run.server.costs},

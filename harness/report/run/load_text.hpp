@@ -10,4 +10,7 @@ namespace lockmark::report {
 // or empty if the run has no such data.
 nlohmann::ordered_json load_data(const recorded_run& run);
 
+// What the operation of a job that writes spent besides its lock wait. Each part follows a comma.
+std::string operation_parts(const stored::run_record& run);
+
 }  // namespace lockmark::report

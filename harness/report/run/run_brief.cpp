@@ -13,6 +13,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/row.hpp"
+#include "harness/report/run/load_text.hpp"
 #include "harness/report/run/run_screen.hpp"
 #include "harness/report/run/run_text.hpp"
 #include "harness/report/text/run_numbers.hpp"
@@ -61,7 +62,8 @@ std::string histogram_text(const stats::histogram& responses, std::size_t width)
 std::string latency_text(const row& r) {
   std::vector<std::string> parts;
   for (const char* name : {"p50", "p90", "p99", "max"}) {
-    if (r[name].value) parts.push_back(fmt::format("{} {}", name, r.cell(name)));
+    const std::string_view metric = r.headline(name);
+    if (r[metric].value) parts.push_back(fmt::format("{} {}", name, r.cell(metric)));
   }
   return parts.empty() ? "-" : joined(parts, {}, "   ");
 }
@@ -98,6 +100,7 @@ class brief_entries {
       : run_(run), row_(row_of(run)), verdict_(row_.verdict()), full_(run_lines(run)) {}
 
   std::vector<screen_entry> select(const std::string& histogram) && {
+    copy("lock");
     if (lost_its_server(run_)) {
       // The causes, the errors and the blocked keys all follow from the loss.
       const bool has_attempts = row_.samples() > 0;
@@ -161,11 +164,15 @@ class brief_entries {
     copy_numbers("rate").label = "TPS";
     copy_numbers("success").label = "success rate";
     entries_.push_back({"latency", {latency_text(row_)}});
-    if ((has_refused_percentile(row_) || row_["p50"].censored) && row_["granted_p50"].value) {
+    if (needs_grants_text(row_)) {
       entries_.push_back({"grants only", {grants_text(row_, "   ")}});
     }
-    if (!histogram.empty()) entries_.push_back({"", {histogram}, tone::plain, when_short::omit});
-    copy("operation");
+    if (row_.writes()) {
+      entries_.push_back(
+          {"operation", {"includes lock wait p50 " + row_.cell("p50") + operation_parts(run_)}});
+    } else if (!histogram.empty()) {
+      entries_.push_back({"", {histogram}, tone::plain, when_short::omit});
+    }
     copy_numbers("writes");
     copy_list("operations", row_.operations, badness_of_operation);
     copy_list("stages", run_.stages, badness_of_stage);

@@ -133,6 +133,8 @@ std::string success_text(const recorded_run& run, const row& r) {
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
     if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n, counter_text(name, run)));
   });
+  if (r.has_unserved_clients())
+    others.push_back(text_of({"table_unserved", {r.cell("unserved_clients")}}));
   if (run.late_grants.count > 0) {
     others.push_back(fmt::format("{} granted up to {} after the timeout", *run.late_grants.count,
                                  time_text(run.late_grants.max_overrun_ns)));
@@ -234,8 +236,7 @@ json data_of(const recorded_run& run, const row& r) {
   data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(run, r);
   data["cause"] = fault_at_violation(run);
   data["success"] = success_text(run, r);
-  const bool has_both = (has_refused_percentile(r) || r["p50"].censored) && r["granted_p50"].value;
-  data["grants_text"] = has_both ? json(grants_text(r, "  ")) : json();
+  data["grants_text"] = needs_grants_text(r) ? json(grants_text(r, "  ")) : json();
   data["rate"] = rate_text_of(run, r);
   data["bound"] = r.bound;
   data["bound_from"] = r.affected.from_quantile;

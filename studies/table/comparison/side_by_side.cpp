@@ -21,9 +21,14 @@
 namespace lockmark::report {
 namespace {
 
-std::vector<std::reference_wrapper<const figure>> compared_metrics() {
-  return {known_figure("tps"), known_figure("p50"), known_figure("p99"),
-          known_figure("success_rate"), known_figure("recovery")};
+std::vector<std::reference_wrapper<const figure>> compared_metrics(bool writes = true) {
+  std::vector<std::reference_wrapper<const figure>> all{
+      known_figure("tps"), known_figure("p50"), known_figure("p99"), known_figure("success_rate"),
+      known_figure("recovery")};
+  if (!writes) return all;
+  for (const char* name : {"p50", "p99"})
+    all.emplace_back(known_figure(headline_source(name, true)));
+  return all;
 }
 
 struct table_side {
@@ -136,7 +141,7 @@ class two_tables {
     for (const row_pair& p : pairs_) {
       json one{{"a", side_json(p.a)}, {"b", side_json(p.b)}};
       set_fields(identity_fields(p), one);
-      for (const figure& f : compared_metrics()) {
+      for (const figure& f : compared_metrics(p.either().writes())) {
         set_fields(change_fields(p, f), one["metrics"][std::string(f.csv)]);
       }
       all["rows"].push_back(std::move(one));
@@ -147,7 +152,8 @@ class two_tables {
   std::string as_csv(const verdicts::verdict& v) const {
     std::vector<record> records;
     for (const row_pair& p : pairs_) {
-      for (const figure& f : compared_metrics()) records.push_back(csv_record(p, f));
+      for (const figure& f : compared_metrics(p.either().writes()))
+        records.push_back(csv_record(p, f));
     }
     const row none;
     return csv_document(csv_record({&none, nullptr}, known_figure("tps")), records, v);
@@ -203,7 +209,7 @@ class two_tables {
   }
 
   static bool has_incomparable_values(const row_pair& p) {
-    return std::ranges::any_of(compared_metrics(), [&p](const figure& f) {
+    return std::ranges::any_of(compared_metrics(p.either().writes()), [&p](const figure& f) {
       const change_kind kind = change_of(p, f).kind;
       return kind == change_kind::bound || kind == change_kind::invalid;
     });

@@ -1,5 +1,6 @@
 // The table of `--preset topologies`: success rate, TPS and samples by lock and cluster mode.
 #include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/language.hpp"
 #include "studies/table/rows/summary.hpp"
@@ -30,10 +31,10 @@ void add_topologies(const comparison& c, layout_parts& to) {
                           found.metric_cell(&r, "success_rate"),
                           found.metric_cell(&r, "tps"),
                           found.metric_cell(&r, "samples"),
-                          found.metric_cell(&r, "p99"),
+                          found.metric_cell(&r, r.headline("p99")),
                           found.exclusion_cell({&r})});
     chart.series.push_back(found.series(r));
-    add_throughput_point(&r, &r, "p99", chart.series.back());
+    add_throughput_point(&r, &r, r.headline("p99"), chart.series.back());
     all.push_back(&r);
   }
   to.title = t("Locks by cluster mode");
@@ -45,7 +46,7 @@ void add_topologies(const comparison& c, layout_parts& to) {
   found.add_notes(to);
   to.charts = {std::move(chart)};
   found.add_best(all, "tps", {"table_throughput", {}}, to);
-  found.add_best(all, "p99", {"table_wait", {}}, to);
+  found.add_best(all, latency_metric(all, "p99"), {"table_wait", {}}, to);
   found.add_verdicts(to);
 }
 

@@ -29,7 +29,7 @@ std::optional<bool> is_fair(const row& r) {
 }
 
 std::optional<double> spread_of(const row& r) {
-  const reading &p50 = r[r.latency_metric("p50")], &p99 = r[r.latency_metric("p99")];
+  const reading &p50 = r[r.headline("p50")], &p99 = r[r.headline("p99")];
   if (!p50.value || !p99.value || p50.censored || p99.refused || *p50.value <= 0)
     return std::nullopt;
   return *p99.value / *p50.value;

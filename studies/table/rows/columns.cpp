@@ -322,8 +322,7 @@ bool all_write(const std::vector<const row*>& rows) {
 }
 
 std::string latency_metric(const std::vector<const row*>& rows, std::string_view percentile) {
-  return all_write(rows) ? (*std::ranges::find_if(rows, &row::writes))->latency_metric(percentile)
-                         : std::string(percentile);
+  return std::string(headline_source(percentile, all_write(rows)));
 }
 
 std::string databases_of(const std::vector<row>& rows) {

@@ -202,7 +202,7 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
       if (scenario_of(r) != scenario) continue;
       its.push_back(&r);
       chart.series.push_back(found.series(r));
-      add_throughput_point(&r, &r, r.latency_metric("p99"), chart.series.back());
+      add_throughput_point(&r, &r, r.headline("p99"), chart.series.back());
     }
     // The same order gives a lock the same color in every chart.
     std::ranges::stable_sort(chart.series, {}, &chart_series::name);

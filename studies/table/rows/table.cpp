@@ -101,6 +101,10 @@ record csv_fields(const row& r) {
   fields.emplace_back("bound_metrics", joined(bound_metrics(r), {}, " "));
   fields.emplace_back("refused_metrics", joined(refused_metrics(r), {}, " "));
   append_fields(setup_fields(r), fields);
+  for (const auto& field : headline_fields(r)) {
+    if (std::ranges::count(fields, field.first, &record::value_type::first) == 0)
+      fields.push_back(field);
+  }
   return fields;
 }
 
@@ -180,6 +184,7 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     one["bound_metrics"] = bound_metrics(r);
     one["refused_metrics"] = refused_metrics(r);
     set_fields(setup_fields(r), one);
+    set_fields(headline_fields(r), one);
     if (!r.sweep.empty() || !limit_lines(r.verdict()).empty())
       one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);
