@@ -7,7 +7,7 @@ from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import dashboard, filters, sessions
 from panels import Column, instant, listing, named_number
 from promql import command_grade, last, newest, or_no_grade, result
-from runs import LOCK, finished_runs, overall_verdict
+from runs import HEADLINE, LOCK, SPAN, WRITES, finished_runs, overall_verdict
 
 SESSION = 'session=~"$session"'
 NEWEST = newest(last("lockmark_row_verdict"), "session", per="row")
@@ -25,6 +25,12 @@ def figure(name: str) -> str:
     return of_row("lockmark_row_figure", f'figure="{name}"')
 
 
+def headline(name: str) -> str:
+    """Older releases export no headline metrics."""
+    exact = of_row("lockmark_row_headline", f'figure="{name}"')
+    return f"(({exact}) or ({figure(name)}))"
+
+
 def verdict() -> stat.Panel:
     by_lock = of_row("lockmark_row_verdict", labels=f"session, row, {LOCK}")
     return overall_verdict(
@@ -36,11 +42,14 @@ def verdict() -> stat.Panel:
 
 def highest_tps() -> stat.Panel:
     passed = f"({of_row('lockmark_row_grade')}) <= 1"
-    best = f"sort_desc(topk by (scenario) (1, {figure('tps')} and {passed}))"
+    # A control has no lock, and at a fixed rate every lock that keeps up has the same TPS.
+    unranked = f"({of_row('lockmark_row_fixed_rate')}) > 0 or {headline('lost_updates')} > 0"
+    best = f"sort_desc(topk by (scenario) (1, {figure('tps')} and {passed} unless ({unranked})))"
     return named_number(
-        "Highest TPS of the rows that passed", "One row for each scenario. Its lead may be within "
-        "the noise, and a row that was limited by the load generator is faster than shown.",
-        styles.RATE, instant(best, "{{row}}")).span(16).no_value("no row passed")
+        "Highest TPS of the rows that passed", "One row for each scenario without a fixed rate. "
+        "Its lead may be within the noise, "
+        "and a row that was limited by the load generator is faster than shown.",
+        styles.RATE, instant(best, "{{row}}")).span(16).no_value("no row to rank")
 
 
 def scenario() -> table.Panel:
@@ -48,13 +57,10 @@ def scenario() -> table.Panel:
     return listing(
         "Scenario: $scenario", "Medians of the valid runs, and the violations of all runs. The "
         "worst grades and success rates come first. A dash means that the result was not measured "
-        "or had too few samples.", ["row"], [
+        "or had too few samples. " + SPAN, ["row"], [
             Column("grade", styles.GRADE, GRADES),
-            Column("TPS", styles.RATE, figure("tps"), has_bar=True),
-            Column("success rate", styles.SUCCESS, figure("success_rate")),
-            Column("p50", styles.LATENCY, figure("p50")),
-            Column("p99", styles.LATENCY, figure("p99")),
-            Column("violations", styles.VIOLATIONS, figure("violations")),
+            *(Column(title, style, headline(name), has_bar=name == "tps")
+              for title, style, name in [*HEADLINE, *WRITES]),
             Column("verdict", styles.VERDICT, VERDICTS),
             Column("validity", styles.VALIDITY, of_row("lockmark_row_validity"))],
         sort_by=["-grade", "success rate", "-TPS"],
@@ -66,10 +72,11 @@ def details() -> table.Panel:
         "Fairness and cost", "Commands and round trips are per grant. Fairness is 1 if all clients "
         "get equal shares. The command's grade also covers its limits and its other rows.",
         ["row", "session"], [
-            Column("p99.9", styles.LATENCY, figure("p99.9")),
+            Column("acquire p99.9", styles.LATENCY, figure("p99.9")),
             Column("hand-off p50", styles.SECONDS, figure("handoff_p50")),
             *(Column(name.replace("_", " "), styles.RATIO, figure(name))
               for name in ("fairness", "commands", "server_commands", "round_trips")),
+            Column("unserved clients", styles.VIOLATIONS, figure("unserved_clients")),
             Column("runs", styles.COUNT, of_row("lockmark_row_runs")),
             Column("command's grade", styles.GRADE, command_grade(VERDICTS))],
         sort_by=["row"]).height(12)

@@ -8,9 +8,9 @@ from layout import Item, dashboard, run_events
 from panels import (Column, Query, bars, distribution, instant, lines, listing, log_lines, number,
                     over_time, properties, shares, states)
 from promql import (LOCK_NAME, RUN, RUN_NAME, command_grade, in_progress, last, last_in_range,
-                    of_latest_run, per_run, per_second, quantile, rate, renamed, series,
+                    of_latest_run, per_run, per_second, rate, recent, renamed, series, throughput,
                     while_measuring, without_warm_up)
-from runs import commands, finished_runs, run_filters, verdict
+from runs import SPAN, commands, finished_runs, guarded_writes, run_filters, verdict
 from styles import BLUE, PLAIN, RED, YELLOW, Style
 
 ACQUIRE = "lockmark_acquire_duration_seconds_bucket"
@@ -30,8 +30,11 @@ def coded(terms: dict[str, int]) -> str:
     return per_run(" or ".join(f"{code} * {term}" for term, code in terms.items()))
 
 
-def success(granted: str, attempts: str, dropped: str) -> str:
-    return f"{per_run(granted)} / ({per_run(attempts)} + {per_run(dropped)} > 0)"
+def success() -> str:
+    written = per_run(rate("lockmark_writes_total", 'outcome=~"committed|sold_out"'))
+    granted = per_run(rate("lockmark_attempts_total", GRANTED))
+    due = f"{per_run(rate('lockmark_attempts_total'))} + {per_run(rate('lockmark_dropped_total'))}"
+    return f"({written} or {granted}) / ({due} > 0)"
 
 
 def command() -> list[Item]:
@@ -58,6 +61,10 @@ def latest_run() -> list[Item]:
     def latest(title: str, description: str, style: Style, expression: str) -> stat.Panel:
         return number(title, description, style, instant(of_latest_run(expression), RUN_NAME))
 
+    def headline(title: str, description: str, style: Style, name: str) -> stat.Panel:
+        value = per_run(last("lockmark_run_headline", f'figure="{name}"'))
+        return latest(title, f"{description} {SPAN}", style, f"{value} >= 0").no_value("-")
+
     window = per_run(last("lockmark_run_window_seconds"))
     # Repeats differ only in the labels of this metric, so look for the one that was seen last.
     seen = f"max_over_time(timestamp({series('lockmark_run_info')})[$__range:1s])"
@@ -73,19 +80,18 @@ def latest_run() -> list[Item]:
         latest("Validity", "Whether the measurement is valid. Do not use INVALID results.",
                styles.VALIDITY, coded({last("lockmark_run_validity", f'verdict="{v}"'): code
                                        for v, code in VALIDITIES.items()})).span(7),
-        latest("TPS now", "Grants per second over the last few seconds, while the run is "
-               "measuring.", styles.RATE, per_second("lockmark_grants_total"),
-               ).span(3).no_value("-"),
-        latest("TPS", "Grants per second over the whole measurement window. For "
-               "optimistic locks, this counts commits.", styles.RATE,
-               f"{per_run(last('lockmark_grants_total'))} / ({window} > 0)").span(3),
-        latest("Success rate", "Share of all due attempts that acquired the lock since the "
-               "measurement started.", styles.SUCCESS,
-               success(last("lockmark_attempts_total", GRANTED), last("lockmark_attempts_total"),
-                       last("lockmark_dropped_total"))).span(3),
-        latest("p99 latency", "Time from the scheduled start of an attempt to its grant, since "
-               "the measurement started. It is estimated from histogram buckets.",
-               styles.HISTOGRAM_LATENCY, quantile(0.99, last(ACQUIRE, RESPONSE))).span(5),
+        latest("TPS now", "Grants or commits per second over the last few seconds, while the run "
+               "is measuring.", styles.RATE, throughput()).span(4).no_value("-"),
+        headline("Lost updates", "Counted in the database when the run has ended.",
+                 styles.VIOLATIONS, "lost_updates").span(5),
+        headline("Oversold", "Items sold beyond the stock, counted when the run has ended.",
+                 styles.VIOLATIONS, "oversold").span(5),
+        headline("TPS", "Grants per second since the measurement started.", styles.RATE,
+                 "tps").span(6),
+        headline("Success rate", "Share of all due attempts that succeeded.", styles.SUCCESS,
+                 "success_rate").span(6),
+        *(headline(f"{name} latency", "Time from the scheduled start of an attempt to its grant.",
+                   styles.LATENCY, name).span(6) for name in ("p50", "p99")),
     ]
 
 
@@ -93,9 +99,8 @@ def load() -> list[Item]:
     attempts = "lockmark_attempts_total"
     return [
         Row("Load"),
-        log_lines("TPS by lock", "Grants per second. This graph also shows which lock ran at what "
-                  "time.", "locale", over_time(per_second("lockmark_grants_total"), LOCK_NAME),
-                  ).span(24),
+        log_lines("TPS by lock", "Grants or commits per second. This graph also shows which lock "
+                  "ran at what time.", "locale", over_time(throughput(), LOCK_NAME)).span(24),
         log_lines("Attempts per second", "Finished attempts by outcome, and the rate that an open "
                   "loop offered. Attempts are dropped if the backlog is full, and in doubt if the "
                   "client cannot know whether it acquired the lock.", "locale",
@@ -103,34 +108,29 @@ def load() -> list[Item]:
                   over_time(f"({per_second('lockmark_dropped_total')}) > 0", "dropped"),
                   over_time(while_measuring(f"{series('lockmark_offered_per_second')} > 0"),
                             "offered")).span(12),
-        lines("Success rate over time", "Share of all due attempts that acquired the lock, over "
-              "the last few seconds.", "percentunit",
-              over_time(success(rate(attempts, GRANTED), rate(attempts),
-                                rate("lockmark_dropped_total")), "success rate", "min"),
+        lines("Success rate over time", "Share of all due attempts that succeeded, over the last "
+              "few seconds.", "percentunit", over_time(success(), "success rate", "min"),
               ).max(1).span(12),
     ]
 
 
-def percentiles(buckets: str, name: str, *by: str) -> list[Query]:
-    return [over_time(quantile(q, buckets, *by), f"{name} {label}")
-            for q, label in ((0.5, "p50"), (0.99, "p99"))]
+def percentiles(of: str, name: str) -> list[Query]:
+    return [over_time(recent(of, label), f"{name} {label}") for label in ("p50", "p99")]
 
 
 def latency_over_time() -> Item:
-    """A percentile among failed attempts is 60 s. It becomes a mark that has its own axis."""
-    response = rate(ACQUIRE, RESPONSE)
-    times = {"p50": quantile(0.5, response), "p99": quantile(0.99, response),
-             "p99.9": quantile(0.999, response),
-             "service p99": quantile(0.99, rate(ACQUIRE, 'phase="service"'))}
+    """A percentile among failed attempts is infinite. It becomes a mark that has its own axis."""
+    times = {name: recent("latency", name) for name in ("p50", "p99", "p99.9")}
+    times["service p99"] = recent("service", "p99")
     mark = Style(color=RED, words={1: ("yes", RED)}).properties() + properties({
         "min": 0, "max": 1.02, "custom.axisPlacement": "hidden", "custom.drawStyle": "points",
         "custom.pointSize": 6, "custom.scaleDistribution": {"type": "linear"}})
     return log_lines(
-        "Latency", "Time from the scheduled start of an attempt to its grant, estimated from "
-        "histogram buckets. Service time starts at the first request. A red mark replaces the "
-        "percentiles that fall among attempts that were not granted within a minute.", "s",
-        *(over_time(f"{time} < 60", name) for name, time in times.items()),
-        over_time(f"sgn({times['p99.9']} == 60)", "not granted"),
+        "Latency", "Time from the scheduled start of an attempt to its grant, or to the end of the "
+        "operation if the job writes, over the last five seconds. Service time starts at the first "
+        "request. A red mark replaces the percentiles that fall among failed attempts.", "s",
+        *(over_time(f"{time} < +Inf", name) for name, time in times.items()),
+        over_time(f"sgn({times['p99.9']} == +Inf)", "not granted"),
     ).override_by_query("E", mark).span(12).height(9)
 
 
@@ -160,8 +160,8 @@ def bucket_counts(histogram: str, matcher: str) -> str:
 def latency() -> list[Item]:
     return [
         Row("Latency"),
-        distribution("Latency distribution", "Time from the scheduled start of an attempt to its "
-                     "grant. The top row (+Inf) counts attempts that were not granted.",
+        distribution("Acquire latency distribution", "Time from the scheduled start of an attempt "
+                     "to its grant. The top row (+Inf) counts attempts that were not granted.",
                      bucket_counts(ACQUIRE, RESPONSE)),
         latency_over_time(),
         *wait_profile(),
@@ -170,12 +170,12 @@ def latency() -> list[Item]:
                      ).span(8).height(8),
         log_lines("Hand-off", "Time from a release to the next grant, either to another client or "
                   "to the same client.", "s",
-                  *percentiles(rate(HANDOFF, 'kind="transfer"'), "hand-off"),
-                  *percentiles(rate(HANDOFF, 'kind="self_reacquire"'), "same client")),
+                  *percentiles("transfer", "hand-off"),
+                  *percentiles("self_reacquire", "same client")),
         log_lines("Hold and release", "Hold time runs from the grant until the release is sent. "
                   "Release time runs from then until the reply arrives.", "s",
-                  *percentiles(rate("lockmark_hold_duration_seconds_bucket"), "hold"),
-                  *percentiles(rate("lockmark_release_duration_seconds_bucket"), "release")),
+                  *percentiles("hold", "hold"),
+                  *percentiles("release", "release")),
     ]
 
 
@@ -203,10 +203,10 @@ def validity() -> list[Item]:
         log_lines("Send lag", "Delay in starting attempts. Timer lag is caused by the load "
                   "generator. Queue lag means that all clients were busy because the lock could "
                   "not keep up.", "s",
-                  *percentiles(rate("lockmark_send_lag_seconds_bucket"), "{{cause}}", "cause")),
+                  *percentiles("timer", "timer"), *percentiles("queue", "queue")),
         log_lines("Event loop lag", "Wake-up delay of the load threads. It grows when the machine "
                   "is short of CPU.", "s",
-                  *percentiles(rate("lockmark_loop_lag_seconds_bucket"), "lag")),
+                  *percentiles("loop", "lag")),
         states("Phases", "Phase of the run of each process.", PHASE,
                over_time(phase, "{{instance}}")),
     ]
@@ -235,6 +235,7 @@ def cost() -> list[Item]:
              styles.SHARE, f"sort_desc({of_latest_run(share)})", "command").height(8),
         Row("Results"),
         finished_runs(),
+        guarded_writes(),
         listing("Builds", "Versions of lockmark that generated the load.",
                 ["instance", "version", "revision", "compiler"],
                 [Column("seen", Style(words={1: ("yes", PLAIN)}), build_info)],

@@ -86,9 +86,16 @@ def without_warm_up(expression: str) -> str:
     return f"({expression}) and on ({RUN}) (min_over_time({window}) > 0 and resets({window}) == 0)"
 
 
-def quantile(q: float, buckets: str, *by: str) -> str:
-    """The comparison removes the NaN of an empty histogram."""
-    return f"histogram_quantile({q}, {per_run(buckets, 'le', *by)}) >= 0"
+def throughput() -> str:
+    """Commits per second for a job that writes, and otherwise grants."""
+    commits = per_second("lockmark_writes_total", 'outcome="committed"')
+    return f"(({commits}) or ({per_second('lockmark_grants_total')}))"
+
+
+def recent(of: str, percentile: str) -> str:
+    """An exact percentile of the last seconds. The comparison removes NaN."""
+    matchers = f'of="{of}"', f'percentile="{percentile}"'
+    return f"{per_run(series('lockmark_recent_percentile_seconds', *matchers))} >= 0"
 
 
 def renamed(expression: str, label: str, names: dict[str, str]) -> str:

@@ -9,6 +9,13 @@ from promql import (LOCK_NAME, command_grade, in_progress, last, last_in_range, 
                     series)
 
 LOCK = "lock, topology"
+# The columns for the headline metrics, which lockmark exports as the terminal shows them.
+HEADLINE = [("TPS", styles.RATE, "tps"), ("success rate", styles.SUCCESS, "success_rate"),
+            ("p50", styles.LATENCY, "p50"), ("p99", styles.LATENCY, "p99"),
+            ("violations", styles.VIOLATIONS, "violations")]
+WRITES = [("lost updates", styles.VIOLATIONS, "lost_updates"),
+          ("oversold", styles.VIOLATIONS, "oversold")]
+SPAN = "For a job that writes, TPS counts commits and latency covers the whole operation."
 
 
 def run_filters() -> list[QueryVariable]:
@@ -62,18 +69,33 @@ def verdict() -> stat.Panel:
         any_run=f"group({finished} or {last('lockmark_run_info')})")
 
 
+def guarded_writes() -> table.Panel:
+    def figure(name: str) -> str:
+        return result("session, row, run", "lockmark_finished_run_headline", f'figure="{name}"')
+
+    return listing(
+        "Guarded writes", "Each finished run of a job that writes. Lost updates and oversold items "
+        f"are counted in the database after the run, also for a control. {SPAN}", ["row", "run"],
+        [Column(title, style, f"({figure(name)} and {figure('lost_updates')})")
+         for title, style, name in [*WRITES, *HEADLINE]],
+        sort_by=["-lost updates", "-run"]).no_value("-")
+
+
 def finished_runs(*matchers: str) -> table.Panel:
     def of_run(metric: str, *more: str) -> str:
         return result("session, row, run", f"lockmark_finished_run_{metric}", *matchers, *more)
 
-    figures = [("violations", styles.VIOLATIONS, "violations"), ("TPS", styles.RATE, "tps"),
-               ("success rate", styles.SUCCESS, "success_rate"), ("p50", styles.LATENCY, "p50"),
-               ("p99", styles.LATENCY, "p99"), ("longest gap", styles.GAP, "longest_gap")]
+    def figure(name: str) -> str:
+        """Older releases export no headline metrics."""
+        matcher = f'figure="{name}"'
+        return f"({of_run('headline', matcher)} or {of_run('figure', matcher)})"
+
+    figures = [*HEADLINE, ("longest gap", styles.GAP, "longest_gap")]
     return listing(
         "Finished runs", "Exact results of each run in the time range, worst first. A dash "
-        "means that the result was not measured or had too few samples.", ["row", "run"], [
+        "means that the result was not measured or had too few samples. " + SPAN, ["row", "run"], [
             Column("grade", styles.GRADE, or_no_grade(of_run("grade"), of_run("verdict"))),
             Column("verdict", styles.VERDICT, of_run("verdict")),
             Column("validity", styles.VALIDITY, of_run("validity")),
-            *(Column(title, style, of_run("figure", f'figure="{name}"'))
+            *(Column(title, style, figure(name))
               for title, style, name in figures)], sort_by=["-grade", "-run"])

@@ -5,8 +5,8 @@ from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, run_events
 from panels import Column, instant, lines, listing, log_lines, number, over_time, states
-from promql import LOCK_NAME, in_progress, last, per_second, result, series
-from runs import LOCK, VIOLATIONS, finished_runs, run_filters, verdict, violations
+from promql import LOCK_NAME, in_progress, last, per_second, result, series, throughput
+from runs import LOCK, VIOLATIONS, finished_runs, guarded_writes, run_filters, verdict, violations
 from styles import PLAIN, RED, Style
 
 KINDS = [
@@ -15,7 +15,8 @@ KINDS = [
     ("Stale tokens", "stale_token", styles.VIOLATIONS,
      "Grants whose fencing token was not higher than the previous token."),
     ("Lost updates", "lost_update", styles.VIOLATIONS,
-     "Writes or commits that overwrote a concurrent one."),
+     "Writes or commits that overwrote a concurrent one. Those of a control are no violations, and "
+     "appear under Guarded writes."),
     ("Reentrancy failures", "broken_promise", styles.VIOLATIONS,
      "Nested acquires or releases that a reentrant lock refused."),
     ("Possible overlaps", "possible", styles.DOUBTS,
@@ -37,6 +38,7 @@ def headline() -> list[Item]:
         *(number(title, f"{description} {TOTAL}", style, instant(of_kind(kind), kind))
           for title, kind, style, description in KINDS),
         finished_runs(),
+        guarded_writes(),
     ]
 
 
@@ -99,8 +101,8 @@ def recovery() -> list[Item]:
     stuck = series("lockmark_run_progress", 'state="stuck"')
     return [
         Row("Recovery"),
-        log_lines("TPS", "Grants per second. A fault or a failover appears as a dip.", "locale",
-                  over_time(per_second("lockmark_grants_total"), "TPS", "min")),
+        log_lines("TPS", "Grants or commits per second. A fault or a failover appears as a dip.",
+                  "locale", over_time(throughput(), "TPS", "min")),
         states("Faults", "Periods in which an injected fault was active, and runs that ended with "
                "a stuck lock.", Style(words={0: ("no", PLAIN), 1: ("yes", RED)}),
                over_time(series("lockmark_fault_active"), "{{fault}}: " + LOCK_NAME),

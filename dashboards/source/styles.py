@@ -60,7 +60,6 @@ RATIO = Style("none", BLUE, decimals=2)
 RATE = Style("locale", BLUE, words={"Infinity": UNBOUNDED}, decimals=1)
 SECONDS = Style("s", BLUE)
 LATENCY = Style("s", BLUE, words={"Infinity": NOT_GRANTED})
-HISTOGRAM_LATENCY = Style("s", BLUE, words={60: ("not granted in time", RED)})
 SHARE = Style("percentunit", BLUE, decimals=1)
 FACTOR = Style("suffix:x", words={"Infinity": UNBOUNDED, "-Infinity": UNBOUNDED}, decimals=3)
 

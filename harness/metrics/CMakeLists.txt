@@ -3,7 +3,8 @@ find_package(CURL REQUIRED)
 
 lockmark_library(lm_metrics OPTIMIZE Og
   SOURCES address.cpp published.cpp exporter.cpp families.cpp push_instance.cpp pusher.cpp
-    family_builder.cpp results.cpp
+    family_builder.cpp
+    recent_percentiles.cpp results.cpp
   USES lm_run lm_report prometheus-cpp::pull CURL::libcurl)
 lockmark_test_library(lm_metrics_testing
   SOURCES testing/test_scrape.cpp USES lm_metrics lm_sample_result)

@@ -78,11 +78,16 @@ void exporter::listen(const std::string& text, const std::string& option) {
 }
 
 void exporter::begin(const run::result& known) {
+  recent_ = {};
   published_->show(of_known(known));
 }
 
 void exporter::update(const run::live_view& v) {
-  published_->show(of_view(v, to_ns(real_clock().now())));
+  families all = of_view(v, to_ns(real_clock().now()));
+  family_builder recent(lock_labels(v.known.lock, v.known.cluster_label(), v.known.scenario));
+  recent_.add(v, recent);
+  all.push_back(recent.take().at(0));
+  published_->show(std::move(all));
 }
 
 void exporter::end(const run::result& r) {

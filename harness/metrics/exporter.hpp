@@ -13,6 +13,7 @@
 #include <string>
 
 #include "harness/metrics/pusher.hpp"
+#include "harness/metrics/recent_percentiles.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark::metrics {
@@ -63,6 +64,7 @@ class exporter {
   std::shared_ptr<published> published_ = std::make_shared<published>();
   std::shared_ptr<published> results_ = std::make_shared<published>();
   std::optional<prometheus::Exposer> endpoint_;
+  recent_percentiles recent_;
   std::optional<pusher> pusher_;
 };
 

@@ -13,6 +13,7 @@
 #include "harness/config/operations.hpp"
 #include "harness/metrics/family_builder.hpp"
 #include "harness/report/rows/figures.hpp"
+#include "harness/report/rows/headline.hpp"
 #include "harness/result/build_info.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/run/run_job.hpp"
@@ -252,6 +253,31 @@ void add_figures(family_builder& p, const moment& m) {
   }
 }
 
+// The counts of safety need the end of the run.
+report::reading reading_so_far(std::string_view name, const report::figure& f, const moment& m) {
+  const auto due = static_cast<double>(m.totals.counts.due());
+  if (due == 0 || m.elapsed_s <= 0) return {};
+  if (name == "success_rate") return {static_cast<double>(m.totals.successful()) / due};
+  if (name == "tps")
+    return {static_cast<double>(m.known.job.writes() ? m.totals.writes.commits : m.found.grants) /
+            m.elapsed_s};
+  if (f.q == 0) return {};
+  const stats::quantile_ns time = m.totals.latency_at(f.q);
+  return {static_cast<double>(time.value_ns), time.censored};
+}
+
+void add_headline(family_builder& p, const moment& m) {
+  p.gauge("lockmark_run_headline",
+          "Headline metrics of the run so far, as the terminal shows them.");
+  for (const report::headline_metric& metric : report::headline_metrics) {
+    const report::figure& f =
+        report::known_figure(report::headline_source(metric.name, m.known.job.writes()));
+    const auto read = m.written != nullptr ? report::read_figure(f, *m.written)
+                                           : reading_so_far(metric.name, f, m);
+    p.add({{"figure", std::string(metric.name)}}, exported_value(f, read));
+  }
+}
+
 std::string_view verdict_of(const moment& m) {
   if (m.now != stage::ended) return "pending";
   if (!m.known.verdict.valid || m.known.how != run::ending::complete) return "invalid";
@@ -300,7 +326,7 @@ void add_run(family_builder& p, const moment& m) {
 }
 
 families of_moment(const moment& m) {
-  family_builder p(lock_labels(m.known.lock, m.known.topology, m.known.scenario));
+  family_builder p(lock_labels(m.known.lock, m.known.cluster_label(), m.known.scenario));
   add_acquires(p, m);
   add_durations(p, m);
   add_waits(p, m);
@@ -314,6 +340,7 @@ families of_moment(const moment& m) {
   add_run(p, m);
   add_progress_and_errors(p, m);
   add_figures(p, m);
+  add_headline(p, m);
   families all = p.take();
   families build = of_build();
   std::ranges::move(build, std::back_inserter(all));

@@ -1,6 +1,7 @@
 #include "harness/metrics/family_builder.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 namespace lockmark::metrics {
@@ -48,6 +49,13 @@ label_list lock_labels(const std::string& lock, const std::string& topology,
 
 double in_base_units(const report::figure& f, double value) {
   return f.in == report::unit::time ? value / 1e9 : value;
+}
+
+double exported_value(const report::figure& f, const report::reading& read) {
+  if (!read.value) return std::nan("");
+  // An attempt without a grant is slower than any limit.
+  if (read.censored && f.in == report::unit::time) return HUGE_VAL;
+  return in_base_units(f, *read.value);
 }
 
 void family_builder::counter(const char* name, const char* help) {

@@ -20,6 +20,8 @@ label_list lock_labels(const std::string& lock, const std::string& topology,
 
 // Converts nanoseconds to seconds, and leaves other values unchanged.
 double in_base_units(const report::figure& f, double value);
+// In base units. NaN if it is unknown, and +Inf for a time that is only a lower bound.
+double exported_value(const report::figure& f, const report::reading& read);
 
 class family_builder {
  public:

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 #include <utility>
 
 #include "harness/report/rows/cross_check.hpp"
@@ -29,17 +28,22 @@ int validity_code(const report::row& r) {
   return r.bound ? 1 : 0;
 }
 
-double exported_value(const report::figure& f, const report::reading& read) {
-  if (!read.value) return std::nan("");
-  // An attempt without a grant is slower than any limit.
-  if (read.censored && f.in == report::unit::time) return std::numeric_limits<double>::infinity();
-  return in_base_units(f, *read.value);
-}
-
 label_list row_labels(const std::string& row_name, const report::row& r) {
-  label_list all = lock_labels(r.lock, r.topology, r.scenario);
+  label_list all = lock_labels(r.lock, r.cluster.empty() ? r.topology : r.cluster, r.scenario);
   all.push_back({"row", row_name});
   return all;
+}
+
+// A metric that none of the `runs` has gets no series. NaN replaces a value that an earlier,
+// INVALID repeat exported.
+void add_headline(const report::row& r, const std::map<std::uint64_t, report::row>& runs,
+                  family_builder& out) {
+  for (const report::headline_metric& metric : report::headline_metrics) {
+    const report::figure& f = report::known_figure(r.headline(metric.name));
+    const auto has_value = [&f](const auto& run) { return run.second[f.name].value.has_value(); };
+    if (!metric.field.empty() && (r[f.name].value || std::ranges::any_of(runs, has_value)))
+      out.add({{"figure", std::string(metric.name)}}, exported_value(f, r[f.name]));
+  }
 }
 
 }  // namespace
@@ -105,6 +109,8 @@ void command_results::add_runs_to(family_builder& out) const {
     if (const std::optional<double> outage_s = run.details.outage_s) {
       out.add({{"figure", "outage"}}, *outage_s);
     }
+    out.gauge("lockmark_finished_run_headline", "Headline metrics of a finished run.");
+    add_headline(run.values, {}, out);
     out.gauge("lockmark_finished_run_violations",
               "Violations of a finished run, with the kinds of lockmark_violations_total. A kind "
               "that did not occur has no series.");
@@ -136,6 +142,10 @@ void command_results::add_rows_to(family_builder& out) const {
     out.add({}, row->lacks_runs ? 3 : validity_code(checked[i]));
     out.gauge("lockmark_row_runs", "Number of finished runs in a row.");
     out.add({}, row->repeats.size());
+    out.gauge("lockmark_row_fixed_rate", "1 if the job sets the rate, so that TPS ranks nothing.");
+    out.add({}, row->values.at_rate);
+    out.gauge("lockmark_row_headline", "Headline metrics of a row, as the terminal shows them.");
+    add_headline(row->values, row->repeats, out);
     out.gauge("lockmark_row_figure",
               "Results of a row, as in the table: medians of the valid runs, and the violations "
               "of all runs.");

@@ -94,7 +94,7 @@ const std::vector<direction>& directions_at_the_edges() {
        .instead = "a run does not know where its workers are: the program gives it a worker pool"},
       {.in = {"harness/metrics/"},
        .forbidden = {"harness/async/", "harness/report/", "asio"},
-       .allowed = {"harness/report/rows/figures.hpp", "harness/report/text/formats.hpp",
+       .allowed = {"harness/report/rows/figures.hpp", "harness/report/rows/headline.hpp",
                    "harness/report/rows/row.hpp", "harness/report/rows/cross_check.hpp"},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };
