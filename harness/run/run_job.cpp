@@ -93,7 +93,6 @@ result blank_result(const setup& s) {
   r.rows.target = s.resource.rows != nullptr ? s.resource.target : s.target;
   r.rows.place = s.lock.rows;
   r.rows.is_control = s.job.is_control || s.lock.is_control;
-  if (s.lock.rows == row_place::own_table) r.promises = safety::transaction;
   if (s.job.write == config::write_mode::early_release) r.promises = safety::none;
   return r;
 }

@@ -188,7 +188,7 @@ lock_kind optimistic_version() {
           "optimistic locking with an UPDATE that succeeds only if the row's version has not "
           "changed since it was read",
       .has = feature::optimistic,
-      .promises = safety::none,
+      .promises = safety::transaction,
       .topologies = every_topology,
       .algorithm = "compare-and-set of a version column (JPA @Version)",
       .cost = {2, 2},

@@ -192,7 +192,8 @@ json svg_series(const sheet_chart& chart, const axis_scale& x, const axis_scale&
     for (const chart_point& p : series.points) {
       json point{{"x", svg_percent(x.percent(p.x))},
                  {"y", svg_percent(100 - y.percent(p.y))},
-                 {"label", p.label}};
+                 {"label", p.label},
+                 {"is_bound", p.is_lower_bound}};
       if (chart.joins_points && !points.empty()) {
         segments.push_back({{"from", points.back()}, {"to", point}});
       }

@@ -18,7 +18,7 @@ struct plot_position {
 class label_layout {
  public:
   // The smallest plot that the style sheet allows. A wider one only moves the labels apart.
-  static constexpr double width = 440;
+  static constexpr double width = 360;
   static constexpr double height = 320;
 
   void add_point(plot_position point);

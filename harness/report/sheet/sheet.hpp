@@ -101,6 +101,7 @@ struct chart_point {
   double x = 0;
   double y = 0;
   std::string label;
+  bool is_lower_bound = false;  // of y
 };
 
 struct chart_series {

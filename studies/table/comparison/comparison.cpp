@@ -67,7 +67,7 @@ void add_method(const comparison& c, sheet& to) {
     to.method.push_back(text_of(line, to.in));
   }
   const std::string servers = joined(distinct(c.rows, &row::topology));
-  if (c.shape == layout::overview || c.shape == layout::sweep) {
+  if (c.shape == layout::overview || c.shape == layout::sweep || to.made_for != medium::terminal) {
     to.method.push_back(text_of({"table_servers", {servers}}, to.in));
   }
   const auto has_fewer_runs = [&c](const row& r) {
@@ -97,13 +97,24 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
   found.add_list(undeclared, "closing_undeclared", to);
 }
 
+bool has_lower_bounds(const sheet_chart& chart) {
+  return std::ranges::any_of(chart.series, [](const chart_series& s) {
+    return std::ranges::any_of(s.points, &chart_point::is_lower_bound);
+  });
+}
+
 // The answer, the main table and the charts come before all details.
 void fill_page(const comparison& c, layout_parts parts, sheet& to) {
   add_answer(c.rows, parts, to);
   sheet_section& pictures = to.add_section();
+  // The method starts with the workloads.
+  for (std::size_t i = 0; i < c.workloads.size(); ++i)
+    pictures.add({to.method.at(i), text_role::line});
   pictures.add_table(std::move(parts.tables.at(0)));
   if (c.repeats > 1) pictures.add({sentence_of({"page_bars", {}}, to.in), text_role::note});
+  const bool has_bounds = std::ranges::any_of(parts.charts, has_lower_bounds);
   for (sheet_chart& chart : parts.charts) pictures.add_chart(std::move(chart));
+  if (has_bounds) pictures.add({sentence_of({"chart_bounds", {}}, to.in), text_role::note});
   for (sheet_table& table : std::span(parts.tables).subspan(1))
     pictures.add_table(std::move(table));
   add_operations(c.rows, to);
@@ -117,12 +128,16 @@ void fill_page(const comparison& c, layout_parts parts, sheet& to) {
 }
 
 void fill_text(const comparison& c, layout_parts parts, bool wide, sheet& to) {
+  const bool is_review = parts.is_markdown && !wide;
   if (to.is_brief) {
+    add_answer(c.rows, parts, to);
+  } else if (is_review) {
+    parts.answers = parts.conclusion;
     add_answer(c.rows, parts, to);
   } else {
     to.conclusion.add_all(parts.conclusion, text_role::line);
   }
-  if (c.shape == layout::by_scenario || wide) {
+  if ((c.shape == layout::by_scenario && !is_review) || wide) {
     to.sections.push_back(metrics_section(c.rows, to.made_for, to.in, wide));
   } else {
     sheet_section& tables = to.add_section();
@@ -134,6 +149,7 @@ void fill_text(const comparison& c, layout_parts parts, bool wide, sheet& to) {
   if (c.full && to.made_for == medium::markdown) {
     to.sections.push_back(tps_by_topology(c.rows, to.in));
   }
+  if (is_review) std::ranges::for_each(to.sections, fit_for_review);
 }
 
 void fill_comparison(const comparison& c, bool wide, sheet& to) {

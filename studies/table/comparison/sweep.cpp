@@ -57,7 +57,8 @@ class sweep_layout {
     to_.charts.push_back(throughput_versus_latency());
   }
 
-  // A small sweep has a line for each lock and value. A larger one shows only TPS.
+  // A small sweep has a line for each lock and value. A larger one shows only TPS, or the success
+  // rate if the job sets the rate.
   void add_brief_table() {
     constexpr std::size_t most_lines = 12;
     if (sweep_.rows.size() > most_lines && locks_.size() > 1) {
@@ -76,7 +77,9 @@ class sweep_layout {
   void add_brief_tps() {
     const std::vector<std::string>& values = sweep_.sweep_values;
     sheet_table table{"", {{"", translated("lock", to_.in), false}}};
-    const std::string group = text_of({"sweep_tps_by", {sweep_.sweep_key}}, to_.in);
+    const bool at_rate = std::ranges::all_of(rows_, &row::at_rate);
+    const std::string group =
+        text_of({at_rate ? "sweep_success_by" : "sweep_tps_by", {sweep_.sweep_key}}, to_.in);
     for (const std::string& value : values) {
       const bool is_end = value == values.front() || value == values.back();
       table.columns.push_back({.group = group, .name = value, .drop_order = is_end ? 0 : 1});
@@ -85,7 +88,7 @@ class sweep_layout {
     for (const row_refs& lock : locks_) {
       std::vector<sheet_cell> cells{found_.lock_cell(lock, found_.name(*lock.front()))};
       for (std::size_t i = 0; i < values.size(); ++i) {
-        cells.push_back(found_.metric_cell(row_at(lock, i), "tps"));
+        cells.push_back(found_.metric_cell(row_at(lock, i), at_rate ? "success_rate" : "tps"));
       }
       cells.push_back(found_.safety_cell(lock));
       table.rows.push_back(std::move(cells));
@@ -121,8 +124,10 @@ class sweep_layout {
         cells.push_back(found_.metric_cell(row_at(lock, i), metric));
         const double y = coordinate(row_at(lock, i), metric).value_or(0);
         heights.insert(heights.end(), 2, y);
-        if (y > 0)
-          chart.series.back().points.push_back({static_cast<double>(i), y, cells.back().text});
+        if (y <= 0) continue;
+        const bool is_bound = (*row_at(lock, i))[metric].censored;
+        chart.series.back().points.push_back(
+            {static_cast<double>(i), y, cells.back().text, is_bound});
       }
       cells.push_back({sparkline(heights)});
       table.rows.push_back(std::move(cells));
@@ -153,7 +158,11 @@ class sweep_layout {
   }
 
   void add_best_at(std::size_t value) {
-    found_.add_best(rows_at(value), "tps", {"table_throughput_at", {setting(value)}}, to_);
+    if (std::ranges::any_of(rows_at(value), &row::at_rate)) {
+      found_.add_failures(rows_at(value), setting(value), to_);
+    } else {
+      found_.add_best(rows_at(value), "tps", {"table_throughput_at", {setting(value)}}, to_);
+    }
     found_.add_best(rows_at(value), tail_, {"table_wait_at", {setting(value)}}, to_);
   }
 

@@ -149,6 +149,7 @@ bool tells_nothing(const std::vector<const row*>& rows) {
 }  // namespace
 
 waits waits_of(const row& r) {
+  if (r.has_unserved_clients()) return waits::uneven;
   const std::array all{is_fair(r), is_narrow(r), serves_the_worst(r)};
   if (std::ranges::find(all, std::optional(false)) != all.end()) return waits::uneven;
   const bool known = std::ranges::all_of(all, [](const auto& one) { return one.has_value(); });

@@ -10,6 +10,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/result/cause.hpp"
+#include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/footnotes.hpp"
 #include "studies/table/rows/table.hpp"
 
@@ -113,11 +114,14 @@ class metrics_layout {
     const bool is_terminal = made_for_ == medium::terminal;
     const bool has_range =
         is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
-    const auto cell = [&f, has_range](const row& r) {
+    const auto cell = [&f, has_range, this](const row& r) {
+      const std::string grants = grants_beside(r, f);
       const bool alarms = f.of_verdict && r[f.name].value.value_or(0) > 0;
       return sheet_cell{.text = r.cell(f.name),
                         .shade = alarms ? tone::bad : tone::plain,
-                        .range = has_range ? range_text(r, f) : ""};
+                        .range = !grants.empty() ? text_of({"table_grants_beside", {grants}}, in_)
+                                 : has_range     ? range_text(r, f)
+                                                 : ""};
     };
     columns_.push_back({{.group = "",
                          .name = metric_heading(f.name, in_),
@@ -139,7 +143,11 @@ class metrics_layout {
     if (has_ranks(rows_)) {
       add_text("rank", 0, [](const row& r) { return r.rank ? std::to_string(*r.rank) : "-"; });
     }
-    add_text("lock", 0, name_with_options);
+    add_text("lock", 0, [this](const row& r) {
+      if (!r.has_unserved_clients()) return name_with_options(r);
+      return text_of({"table_unserved_mark", {name_with_options(r), r.cell("unserved_clients")}},
+                     in_);
+    });
     const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
     add_text("cluster mode", 2, [](const row& r) { return or_dash(r.topology); });
     if (made_for_ != medium::html) {
@@ -189,6 +197,8 @@ class metrics_layout {
       }
       if (!marked.empty()) all.push_back(text_of({id, {joined(distinct(marked))}}, in_));
     }
+    if (std::ranges::any_of(rows_, &row::has_unserved_clients))
+      all.push_back(sentence_of({"table_unserved_note", {}}, in_));
     if (std::ranges::any_of(rows_, has_refused_percentile)) {
       all.push_back(text_of({"table_refused", {}}, in_));
     }
@@ -307,6 +317,16 @@ std::string range_text(const row& r, const figure& f) {
   const std::optional<interval>& all = r.interval_of(f);
   if (!all || r.may_be_better(f)) return "";
   return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
+}
+
+std::string grants_beside(const row& r, const figure& f) {
+  if (!r[f.name].censored || r[f.name].refused) return "";
+  for (const auto& [all, grants] : {std::pair("p50", "granted_p50"), {"p99", "granted_p99"}}) {
+    const std::string_view metric = headline_source(grants, f.from == source::writes);
+    if (f.name == headline_source(all, f.from == source::writes) && r[metric].value)
+      return cell_text(known_figure(metric), r[metric]);
+  }
+  return "";
 }
 
 bool has_several_topologies(const std::vector<row>& rows) {

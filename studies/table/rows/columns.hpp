@@ -20,6 +20,9 @@ std::string scenario_text(const row& r, language in);
 // " (165–180)" for a row of several runs, or nothing.
 std::string range_text(const row& r, const figure& f);
 
+// For a percentile at the timeout, the same percentile of the successful attempts. Else empty.
+std::string grants_beside(const row& r, const figure& f);
+
 // Whether all rows that were measured are of jobs that write. Tables then compare whole operations.
 bool all_write(const std::vector<const row*>& rows);
 // The metric for "p50" or "p99" in a table of these rows.

@@ -44,6 +44,22 @@ bool broke_down(const row* r) {
          (open != nullptr && open->why.is(finding_type::stopped_granting));
 }
 
+bool omits_clients(const row& r, const figure& f) {
+  return r.has_unserved_clients() && (f.from == source::response || f.from == source::writes);
+}
+
+void add_class_note(const std::vector<row>& rows, language in, layout_parts& to) {
+  std::vector<std::string> meanings;
+  for (const std::string its_class : safety_classes) {
+    if (std::ranges::count(rows, its_class, &row::shown_safety) == 0) continue;
+    meanings.push_back(text_of(
+        {"table_of_class", {translated(its_class, in), text_of({"class_" + its_class, {}}, in)}},
+        in));
+  }
+  if (!meanings.empty())
+    to.notes.push_back(sentence_of({"table_classes", {joined(meanings, {}, semicolon(in))}}, in));
+}
+
 bool mostly_refuses(const row* r) {
   return (*r)["p50"].refused;
 }
@@ -96,6 +112,7 @@ layout_parts parts_for(const sheet& s) {
   return {.in = s.in,
           .is_brief = s.is_brief,
           .is_page = s.made_for == medium::html,
+          .is_markdown = s.made_for == medium::markdown,
           .is_running = std::ranges::any_of(s.verdict.findings(), is_running),
           .names_winners =
               !s.verdict.obligations().has(verdicts::kind::completed, verdicts::state::unknown)};
@@ -141,6 +158,7 @@ findings::findings(const std::vector<row>& rows, const layout_parts& form)
       in_(form.in),
       is_brief_(form.is_brief),
       is_page_(form.is_page),
+      is_markdown_(form.is_markdown),
       is_running_(form.is_running),
       several_topologies_(report::has_several_topologies(rows)),
       numbered_(form.in),
@@ -194,7 +212,11 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   }
   sheet_cell cell{r->cell(metric), r->valid ? tone::plain : tone::doubtful};
   if (is_brief_ && cell.text.find("= ") == 1) cell.text.erase(2, 1);
-  if (is_page_ && value.value && !value.refused && f.in != unit::count) {
+  if (const std::string grants = grants_beside(*r, f); !grants.empty()) {
+    has_grants_beside_ = true;
+    cell.text += is_brief_ ? " (" + grants + ")" : text_of({"table_grants_beside", {grants}}, in_);
+  }
+  if (is_page_ && value.value && !value.censored && f.in != unit::count && !omits_clients(*r, f)) {
     const interval runs = r->interval_of(f).value_or(interval{});
     cell.bar = {*value.value, runs.low, runs.high};
   }
@@ -218,7 +240,12 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
   if (std::ranges::all_of(rows, &row::is_unmeasured)) return cell;
   const std::string its_class = translated(rows.front()->shown_safety(), in_);
   if (!is_brief_) {
-    if (cell.text != its_class) cell.text += ", " + its_class;
+    const std::string shown = rows.front()->shown_safety();
+    // A page explains the classes in a note.
+    const bool in_words =
+        (is_markdown_ && std::ranges::count(safety_classes, shown) > 0) || shown == "none";
+    if (cell.text != its_class)
+      cell.text += ", " + (in_words ? text_of({"class_" + shown, {}}, in_) : its_class);
     const auto unfinished =
         std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
     if (unfinished != rows.end() && !(*unfinished)->is_unmeasured()) {
@@ -263,7 +290,12 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   has_synced_ = has_synced_ || syncs;
   const std::string mode =
       pipelines || syncs ? fmt::format(" {}{}", pipelines ? "P" : "", syncs ? "D" : "") : "";
-  return {name + (library.empty() ? "" : "*") + mode + (is_brief_ ? "" : numbered_.mark(messages))};
+  std::string text = name + (library.empty() ? "" : "*") + mode;
+  const row* const worst =
+      std::ranges::max(rows, {}, [](const row* r) { return (*r)["unserved_clients"].value; });
+  if (worst->has_unserved_clients())
+    text = text_of({"table_unserved_mark", {text, worst->cell("unserved_clients")}}, in_);
+  return {text + (is_brief_ ? "" : numbered_.mark(messages))};
 }
 
 void findings::add_brief_notes(layout_parts& to) const {
@@ -286,7 +318,7 @@ void findings::add_brief_notes(layout_parts& to) const {
 
 void findings::add_notes(layout_parts& to) const {
   std::vector<std::string> modes;
-  if (all_write(rows_where(rows_, [](const row*) { return true; })))
+  if (std::ranges::any_of(rows_, &row::writes))
     to.notes.push_back(sentence_of({"table_writes", {databases_of(rows_)}}, in_));
   if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
     to.notes.push_back(sentence_of({"table_sold_out", {}}, in_));
@@ -318,7 +350,10 @@ void findings::add_notes(layout_parts& to) const {
   for (const row* r : distinct(refused_)) {
     to.notes.push_back(sentence_of(grants_note(*r, rows_), in_));
   }
+  if (std::ranges::any_of(rows_, &row::has_unserved_clients))
+    to.notes.push_back(sentence_of({"table_unserved_note", {}}, in_));
   if (is_brief_) {
+    if (has_grants_beside_) to.notes.push_back(sentence_of({"short_grants_beside", {}}, in_));
     add_brief_notes(to);
     return;
   }
@@ -333,6 +368,7 @@ void findings::add_notes(layout_parts& to) const {
                        sentence_of({"table_bounds_order", {}}, in_));
   }
   if (has_timeouts_) to.notes.push_back(sentence_of({"table_timeouts", {}}, in_));
+  if (is_page_) add_class_note(rows_, in_, to);
   std::size_t number = 0;
   for (const std::string& note : numbered_.all()) {
     to.notes.push_back(fmt::format("[{}] {}", ++number, note));
@@ -365,6 +401,9 @@ row_refs findings::contenders(const row_refs& rows, const figure& f) const {
   });
   // Clients that are refused at once try again at once, which can raise the TPS.
   if (!std::ranges::all_of(sorted, mostly_refuses)) std::erase_if(sorted, mostly_refuses);
+  // At a fixed rate, a lock is not faster for having given up on some of the attempts.
+  const auto loses_attempts = [](const row* r) { return r->at_rate && often_fails(*r); };
+  if (!std::ranges::all_of(sorted, loses_attempts)) std::erase_if(sorted, loses_attempts);
   std::ranges::stable_sort(sorted, {},
                            [&](const row* r) { return sign * coordinate(r, f.name).value_or(0); });
   return sorted;
@@ -441,6 +480,22 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   }
 }
 
+void findings::add_failures(const row_refs& rows, const std::string& setting,
+                            layout_parts& to) const {
+  row_refs failing = rows;
+  std::erase_if(failing, [](const row* r) { return !r->valid || !often_fails(*r); });
+  if (failing.empty() || rows.size() < 2 || !to.names_winners) return;
+  std::ranges::stable_sort(failing, {}, [](const row* r) { return (*r)["success_rate"].value; });
+  const row& worst = *failing.front();
+  std::string text = text_of({"table_success_of", {name(worst), worst.cell("success_rate")}}, in_);
+  if (failing.size() > 1)
+    text = text_of({"verdict_more", {text, std::to_string(failing.size() - 1)}}, in_);
+  to.answers.push_back(sentence_of(setting.empty() ? message{"table_failures", {text}}
+                                                   : message{"table_failures_at", {setting, text}},
+                                   in_));
+  to.conclusion.push_back(to.answers.back());
+}
+
 void findings::add_class_limits(layout_parts& to) const {
   std::vector<std::string> limits;
   for (const std::string its_class : safety_classes) {
@@ -497,7 +552,8 @@ void findings::add_verdicts(layout_parts& to) const {
 
 std::optional<double> coordinate(const row* r, std::string_view metric) {
   if (r == nullptr || !r->valid || (*r)[metric].value.value_or(0) <= 0) return std::nullopt;
-  return (*r)[metric].refused ? std::nullopt : (*r)[metric].value;
+  return (*r)[metric].refused || omits_clients(*r, known_figure(metric)) ? std::nullopt
+                                                                         : (*r)[metric].value;
 }
 
 void add_throughput_point(const row* throughput, const row* latency, std::string_view metric,
@@ -506,8 +562,8 @@ void add_throughput_point(const row* throughput, const row* latency, std::string
   const auto y = coordinate(latency, metric);
   if (!x || !y) return;
   to.points.push_back(
-      {*x, *y,
-       fmt::format("{} TPS, {} {}", throughput->cell("tps"), metric, latency->cell(metric))});
+      {*x, *y, fmt::format("{} TPS, {} {}", throughput->cell("tps"), metric, latency->cell(metric)),
+       (*latency)[metric].censored});
 }
 
 }  // namespace lockmark::report

@@ -19,6 +19,7 @@ struct layout_parts {
   language in = language::english;
   bool is_brief = false;
   bool is_page = false;
+  bool is_markdown = false;
   bool is_running = false;
   bool names_winners = true;        // false until every run has been made
   std::set<std::string> classes{};  // the safety classes that have a winner
@@ -79,6 +80,8 @@ class findings {
   // Adds an answer with the best row that has a safety guarantee, and a better one that has none.
   void add_winner(const row_refs& rows, std::string_view metric, const message& subject,
                   layout_parts& to) const;
+  // At a fixed rate, names the rows whose attempts often fail. `setting` may be empty.
+  void add_failures(const row_refs& rows, const std::string& setting, layout_parts& to) const;
   // Says what breaks each class that add_best() has named.
   void add_class_limits(layout_parts& to) const;
   void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
@@ -102,6 +105,7 @@ class findings {
   language in_;
   bool is_brief_;
   bool is_page_;
+  bool is_markdown_;
   bool is_running_;
   bool several_topologies_ = false;
   std::set<std::string> failed_;  // names
@@ -112,11 +116,13 @@ class findings {
   bool has_synced_ = false;
   bool has_bounds_ = false;
   bool has_timeouts_ = false;
+  bool has_grants_beside_ = false;
   row_refs refused_;  // with a cell that shows "refused"
   std::vector<std::string> libraries_;
 };
 
-// A metric as a coordinate; nothing if it is unknown or refused, or the row is INVALID.
+// A metric as a coordinate; nothing if it is unknown or refused, if the row is INVALID, or for a
+// latency that leaves out unserved clients.
 std::optional<double> coordinate(const row* r, std::string_view metric);
 
 // Adds a point for the throughput of one row and a latency of another, if both are known.

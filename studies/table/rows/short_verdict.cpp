@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
@@ -42,9 +43,18 @@ std::vector<std::string> finding_lines(const sheet& to) {
   while (!left.empty() && lines.size() < most_short_findings) {
     const std::string text = finding_text(left.front(), to);
     const auto type = finding_type(left.front());
+    std::vector<std::string> others;
+    for (const verdicts::obligation& o : left) {
+      if (finding_type(o) == type && o.subject != left.front().subject) others.push_back(o.subject);
+    }
     const std::size_t alike =
         std::erase_if(left, [&type](const auto& o) { return finding_type(o) == type; });
     std::erase_if(left, [&](const auto& o) { return finding_text(o, to) == text; });
+    if (to.made_for == medium::markdown && !others.empty()) {
+      lines.push_back(
+          text_of({"table_same_kind", {text, joined(distinct(others), {}, "; ")}}, to.in));
+      continue;
+    }
     lines.push_back(
         alike == 1 ? text : text_of({"verdict_more", {text, with_separators(alike - 1)}}, to.in));
   }
@@ -74,7 +84,9 @@ void add_short_headline(const std::string& reason, sheet& to) {
   const std::string word = to.verdict.word(to.in);
   const std::string start = text_of({"closing_in", {word, ""}}, to.in);
   const std::string whole = reason.find(start) == std::string::npos ? start + reason : reason;
-  if (to.is_brief || to.verdict.exit_status() == 0) {
+  if (to.made_for == medium::markdown) {
+    to.conclusion.add({.text = whole, .emphasis = word});
+  } else if (to.is_brief || to.verdict.exit_status() == 0) {
     to.conclusion.add({whole, text_role::headline, tone_of(to.verdict)});
   } else {
     to.conclusion.add({word, text_role::headline});
@@ -92,6 +104,7 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
   if (to.verdict.exit_status() != 0) {
     reason = caveats.at(0);
     caveats.erase(caveats.begin());
+    if (to.made_for == medium::markdown) caveats.push_back(sentence_of(if_passed, to.in));
   }
   if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {
     caveats.push_back(bounds_caveat(rows, to));

@@ -18,20 +18,22 @@ namespace {
 constexpr std::size_t screen_lines = 21;
 constexpr std::size_t fewest_screen_rows = 10;
 constexpr std::size_t most_answers = 4;
+constexpr std::size_t most_review_columns = 10;
 
 struct main_metric {
   std::string_view name;
   int drop_order = 0;
 };
 
+// Latencies have their headline names.
 constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"success_rate", 2},
                                   main_metric{"p50", 4},      main_metric{"p99", 6},
                                   main_metric{"fairness", 3}, main_metric{"recovery"}};
 
-constexpr std::array write_metrics{
-    main_metric{"tps"},           main_metric{"success_rate", 2}, main_metric{"operation_p50", 1},
-    main_metric{"operation_p99"}, main_metric{"retries"},         main_metric{"recovery"},
-    main_metric{"oversold"}};
+constexpr std::array write_metrics{main_metric{"tps"},     main_metric{"success_rate", 2},
+                                   main_metric{"p50", 1},  main_metric{"p99"},
+                                   main_metric{"retries"}, main_metric{"recovery"},
+                                   main_metric{"oversold"}};
 
 // On a screen, the lost updates take the place of the safety class.
 sheet_cell losses_cell(const row* r, const findings& found, language in) {
@@ -55,6 +57,7 @@ void add_fastest(const findings& found, const row_refs& rows, bool names_scenari
   if (has_metric(rows, "recovery")) {
     found.add_winner(rows, "recovery", subject("table_recovery"), to);
   } else if (std::ranges::any_of(rows, &row::at_rate)) {
+    found.add_failures(rows, names_scenario ? scenario_text(*rows.front(), to.in) : "", to);
     found.add_best(rows, latency_metric(rows, "p99"), subject("table_wait"), to);
   } else {
     found.add_best(rows, "tps", subject("table_throughput"), to);
@@ -92,14 +95,19 @@ bool fits_unsplit(const sheet_table& table, std::size_t width) {
       split(text, '\n'), [width](std::string_view line) { return display_width(line) <= width; });
 }
 
+// Returns false if every column is needed.
+bool drop_column(sheet_table& table) {
+  const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
+    return std::pair(c.drop_order == 0, c.drop_order);
+  });
+  if (next->drop_order == 0) return false;
+  for (auto& cells : table.rows) cells.erase(cells.begin() + (next - table.columns.begin()));
+  table.columns.erase(next);
+  return true;
+}
+
 void drop_columns_to_fit(sheet_table& table, std::size_t width) {
-  while (!fits_unsplit(table, width)) {
-    const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
-      return std::pair(c.drop_order == 0, c.drop_order);
-    });
-    if (next->drop_order == 0) break;
-    for (auto& cells : table.rows) cells.erase(cells.begin() + (next - table.columns.begin()));
-    table.columns.erase(next);
+  while (!fits_unsplit(table, width) && drop_column(table)) {
   }
   table.columns.front().is_prose = true;
 }
@@ -155,9 +163,14 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
   add_column({"", translated("lock", to.in), false},
              [&found](const row* r) { return found.lock_cell({r}, name_with_options(*r)); });
   if (found.has_several_topologies()) {
-    add_key_if_it_varies("cluster mode", [](const row* r) { return r->topology; });
+    // A URL is shown only if two clusters are of one kind.
+    const bool is_kind_enough =
+        distinct(rows, &row::cluster).size() == distinct(rows, &row::topology).size();
+    add_key_if_it_varies("cluster mode", [=](const row* r) {
+      return is_kind_enough && !r->cluster.empty() ? r->cluster : r->topology;
+    });
   }
-  if (to.is_brief) {
+  if (to.is_brief || to.is_markdown) {
     add_key_if_it_varies("scenario",
                          [&to](const row* r) { return translated(r->scenario, to.in); });
     add_key_if_it_varies("setting", [](const row* r) { return r->sweep; });
@@ -171,12 +184,13 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
   if (all_write(rows)) metrics.assign(write_metrics.begin(), write_metrics.end());
   if (!joins_losses) metrics.push_back({"lost_updates"});
   for (const main_metric& metric : metrics) {
-    if (!has_metric(rows, metric.name)) continue;
-    std::string_view heading = metric.name;
-    take_prefix(heading, "operation_");  // a note says so
+    const auto has_it = [&metric](const row* r) {
+      return (*r)[r->headline(metric.name)].value.has_value();
+    };
+    if (std::ranges::none_of(rows, has_it)) continue;
     add_column(
-        {.group = "", .name = metric_heading(heading, to.in), .drop_order = metric.drop_order},
-        [&](const row* r) { return found.metric_cell(r, metric.name); });
+        {.group = "", .name = metric_heading(metric.name, to.in), .drop_order = metric.drop_order},
+        [&](const row* r) { return found.metric_cell(r, r->headline(metric.name)); });
   }
   add_column({"", translated(joins_losses ? "lost updates" : "safety", to.in), false},
              [&](const row* r) {
@@ -184,7 +198,7 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
              });
   for (const row* r : rows) {
     to.sources.push_back({r});
-    if (!to.is_brief) table.row_headings.push_back(scenario_text(*r, to.in));
+    if (!to.is_brief && !to.is_markdown) table.row_headings.push_back(scenario_text(*r, to.in));
   }
   to.tables.push_back(std::move(table));
 }
@@ -214,9 +228,32 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
   found.add_notes(to);
 }
 
+void fit_for_review(sheet_section& section) {
+  std::vector<sheet_block> blocks;
+  for (sheet_block& block : section.blocks) {
+    auto* const table = std::get_if<sheet_table>(&block);
+    while (table != nullptr && table->columns.size() > most_review_columns && drop_column(*table)) {
+    }
+    // The columns that remain continue in another table, after the key columns.
+    while (table != nullptr && table->columns.size() > most_review_columns) {
+      sheet_table first = *table;
+      const auto split = [keys = table->key_columns](auto& head, auto& rest) {
+        head.erase(head.begin() + most_review_columns, head.end());
+        rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(keys),
+                   rest.begin() + most_review_columns);
+      };
+      split(first.columns, table->columns);
+      for (std::size_t i = 0; i < first.rows.size(); ++i) split(first.rows[i], table->rows[i]);
+      blocks.emplace_back(std::move(first));
+    }
+    blocks.push_back(std::move(block));
+  }
+  section.blocks = std::move(blocks);
+}
+
 void add_answer(const std::vector<row>& rows, const layout_parts& parts, sheet& to) {
   std::vector<std::string> answers = parts.answers;
-  if (answers.size() > most_answers) {
+  if (answers.size() > most_answers && !parts.is_markdown) {
     answers.resize(most_answers - 1);
     const std::string rest = with_separators(parts.answers.size() - answers.size());
     answers.push_back(sentence_of({to.is_brief ? "short_answers" : "page_answers", {rest}}, to.in));

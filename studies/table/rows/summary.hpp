@@ -20,4 +20,7 @@ void add_answer(const std::vector<row>& rows, const layout_parts& parts, sheet& 
 // fits. Rows that did not pass are the last to go.
 void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet& to);
 
+// Leaves out columns, and then splits tables, until each fits a design review.
+void fit_for_review(sheet_section& section);
+
 }  // namespace lockmark::report
