@@ -122,8 +122,13 @@ std::string verdict::reason(language in) const {
 
 std::string verdict::explanation(language in) const {
   const auto others = std::ranges::count(findings_, grade_, grade_of) - 1;
-  return others <= 0 ? reason(in)
-                     : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
+  std::string text = others <= 0
+                         ? reason(in)
+                         : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
+  // A pass starts with what passed.
+  if (grade_ != grade::qualified || lock_state_of(obligations()) != lock_state::held) return text;
+  return text_of({findings_[0].subject.empty() ? "verdict_held_but" : "verdict_held_and", {text}},
+                 in);
 }
 
 std::string verdict::headline(language in) const {
