@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/base/lists.hpp"
+#include "studies/gate/decision/metric_names.hpp"
 
 namespace lockmark::gate {
 
@@ -44,6 +45,22 @@ std::string verdict_of(const outcome& o, const verdicts::verdict& v) {
   if (v.is() == verdicts::grade::fail) return "REGRESSION";
   if (v.exit_status() != 0) return "INCONCLUSIVE";
   return o.found.how == decision::pass ? "PASS" : "WARNING";
+}
+
+std::string unresolved_text(const outcome& o) {
+  if (verdict_of(o, verdicts::conclude(ledger_of(o))) != "PASS") return "";
+  std::vector<std::string> sizes;
+  for (const finding& f : o.found.metrics) {
+    const assessment& a = f.shown;
+    if (f.of.exact || a.most - a.least <= f.of.tolerated) continue;
+    const double worsening = std::max({a.blind_spot, a.most, f.of.tolerated});
+    const double percent = std::ceil(100 * std::abs(change_of(f.of, worsening)));
+    const std::string size = std::isfinite(worsening) && f.is_change_known
+                                 ? fmt::format("up to {:.0f} %", percent)
+                                 : "any size";
+    sizes.push_back(size + " in " + label_of(f.of.name));
+  }
+  return sizes.empty() ? "" : "A slowdown could have been missed: " + joined(sizes) + ".";
 }
 
 std::string missed_text(const outcome& o) {

@@ -75,7 +75,11 @@ report::output output_of(const outcome& o);
 // Reads a gate.json of any 1.x version. Throws usage_error, which names `file`.
 outcome read_outcome(std::string_view json_text, const std::string& file);
 
-// For a PASS, a sentence on the slowdowns that it could have missed. Otherwise empty.
+// For a PASS with an interval that is wider than its tolerance, a sentence on how large a slowdown
+// could have passed. Otherwise empty.
+std::string unresolved_text(const outcome& o);
+
+// For a PASS, a sentence on the rare slowdowns that it could have missed. Otherwise empty.
 std::string missed_text(const outcome& o);
 
 // The fingerprints and versions of both sides, as flat fields.

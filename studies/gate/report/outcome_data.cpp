@@ -266,6 +266,7 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
   j["invalid"] = o.is_invalid;
   j["rounds"] = o.found.rounds;
   j["could_miss"] = report::text_or_null(missed_text(o));
+  j["unresolved"] = report::text_or_null(unresolved_text(o));
   j["sides"] = {{"baseline", identity_json(o.baseline_identity)},
                 {"candidate", identity_json(o.candidate_identity)}};
   j["identical"] = o.is_identical;

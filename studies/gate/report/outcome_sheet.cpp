@@ -115,6 +115,7 @@ void add_brief_conclusion(const outcome& o, report::sheet& to) {
                    is_error || cause.ends_with('.') ? "" : ".",
                    compared_no_timing(o.found) ? " Timings were not compared." : ""),
        text_role::headline, report::tone_of(v)});
+  if (const std::string missed = unresolved_text(o); !missed.empty()) to.conclusion.add({missed});
 }
 
 // The table gets the lines that the conclusion leaves.
@@ -140,6 +141,7 @@ void add_full_conclusion(const outcome& o, report::sheet& to) {
   };
   for (const std::string& reason : shown_reasons(o)) add(reason);
   for (const std::string& change : o.changes) add("what changed: " + change);
+  if (const std::string missed = unresolved_text(o); !missed.empty()) add(missed);
   if (compared_no_timing(o.found)) add("timings were not compared");
   for (const std::string& note : shown_notes(o, to.verdict)) {
     if (!brief_form(o, note).empty()) add("note: " + brief_form(o, note));
