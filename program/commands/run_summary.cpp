@@ -1,7 +1,6 @@
 #include "program/commands/run_summary.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "harness/report/html/page.hpp"
 #include "harness/report/run/run_text.hpp"
@@ -23,7 +22,7 @@ std::string run_report(const context& c, const report::recorded_run& run,
   }
   const report::style look = style_of(screen_of(stdout));
   const bool has_timings = !report::lost_its_server(run) && !report::has_failed_probe(run);
-  if (verbose || (isatty(STDOUT_FILENO) != 1 && has_timings)) {
+  if (verbose || (!is_brief(stdout, false) && has_timings)) {
     return report::run_summary_terminal(run, width_of(stdout), look);
   }
   const std::filesystem::path folder = is_directory(path) ? path : path.parent_path();

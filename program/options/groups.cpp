@@ -8,6 +8,7 @@
 #include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
 #include "runner/agents/agents.hpp"
+#include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -180,7 +181,10 @@ void declare_output(CLI::App& app, command_options& to, const std::string& out_h
 }
 
 void declare_verbose(CLI::App& app, bool& verbose) {
-  app.add_flag("--verbose", verbose, "also print the set-up, the method and all statistics");
+  CLI::Option* const full =
+      app.add_flag("--verbose", verbose, "also print the set-up, the method and all statistics");
+  app.add_flag("--brief", always_brief(), "print the terminal's summary into a pipe or a file too")
+      ->excludes(full);
 }
 
 void declare_table_view(CLI::App& app, std::string& language, bool& wide) {

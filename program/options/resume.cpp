@@ -39,7 +39,7 @@ constexpr std::string_view changeable_options =
     "--format --junit --quiet --lang --order --wide --history --otava --benchmark-json "
     "--bencher-json --commit --prometheus --push --metrics-linger --agents-within --hosts --launch "
     "--listen --invitation --identity --remote-program --send-binary --out --resume --again "
-    "--junit-label --bmf-version --yes --verbose";
+    "--junit-label --bmf-version --yes --verbose --brief";
 
 // One side of a gate is a list of words. Unless it has quotes, each word can be judged on its own.
 bool is_side_without_secrets(const std::string& side) {

@@ -69,8 +69,13 @@ bool ask_yes_or_no(std::string_view question) {
   return reply == "y" || reply == "Y" || reply == "yes" || reply == "Yes";
 }
 
+bool& always_brief() {
+  static bool is_set = false;
+  return is_set;
+}
+
 bool is_brief(std::FILE* stream, bool verbose) {
-  return !verbose && isatty(fileno(stream)) == 1;
+  return !verbose && (always_brief() || isatty(fileno(stream)) == 1);
 }
 
 std::string rendered(const report::output& result, std::string_view format, bool verbose) {

@@ -34,7 +34,9 @@ void print_message(const std::string& text);
 // Asks on stderr and reads the answer from stdin. The default is no.
 bool ask_yes_or_no(std::string_view question);
 
-// Whether the stream gets only the answer. Pipes, files and --verbose get everything.
+// Set by --brief. Like a terminal, it belongs to the whole process.
+bool& always_brief();
+// Whether the stream gets only the answer. Without --brief, pipes and files get everything.
 bool is_brief(std::FILE* stream, bool verbose);
 
 // Whether both streams lead to the same terminal, pipe or file.

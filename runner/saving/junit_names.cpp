@@ -17,7 +17,8 @@ namespace {
 
 // These choose outputs, machines or the length of the measurement, or differ in every pipeline.
 constexpr std::string_view options_outside_junit_names =
-    "--format --out --junit --quiet --verbose --lang --order --wide --otava --benchmark-json "
+    "--format --out --junit --quiet --verbose --brief --lang --order --wide --otava "
+    "--benchmark-json "
     "--bencher-json --bmf-version --commit --prometheus --push --metrics-linger --resume --again "
     "--agents-within --hosts --launch --listen --invitation --identity --remote-program "
     "--send-binary --password-command --parallel --quick --full --repeat --repeats --seed --prefix";

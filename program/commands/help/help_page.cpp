@@ -32,7 +32,7 @@ constexpr auto option_headings = std::to_array<named_options>({
      "clients keys hold rate stage wait lease duration trace columns speed connections "
      "seed set"},
     {"Output",
-     "format out junit junit-label quiet verbose lang wide order history otava "
+     "format out junit junit-label quiet verbose brief lang wide order history otava "
      "benchmark-json bencher-json bmf-version commit"},
     {"Prometheus", "prometheus push metrics-linger"},
     {"Agents",
