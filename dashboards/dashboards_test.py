@@ -18,8 +18,9 @@ from testing.agreement import NUMBER, TIME, check
 from testing.monitoring import CONFIGURATION, Monitoring, wait_for
 from testing.viewer import ROOT, View, load
 
-sys.path.append(str(ROOT / "tests/support"))
+sys.path += [str(ROOT / "tests/support"), str(ROOT / "tests/environments")]
 import host_noise
+from support import Servers
 
 LOCKMARK = str(Path(sys.argv[1]).resolve())
 NAMES = ("live", "comparison", "safety", "capacity", "gate")
@@ -34,6 +35,7 @@ stop: {duration: 1s}
 """
 # Later than the five minutes for which Prometheus returns the last sample of a series.
 MINUTES_LATER = 6 * 60
+WRITES = {"Guarded writes", "Lost updates", "Oversold"}
 HIGHEST_TPS = "Highest TPS of the rows that passed"
 
 
@@ -240,6 +242,26 @@ class Quick(Case):
         (folder / "alerts.yml").write_text(alerts.replace('"possible"}) > 0', '"possible"}) > 3'))
         self.assertIn("alertname: LockmarkViolation", promtool("test rules rules_test.yml").stdout)
 
+    def test_percentiles_over_time_are_exact(self):
+        self.monitor("scrape")
+        self.lockmark("run small.yaml --on memory: --set keys=own --hold 5ms --duration 5s", "run")
+        (run,) = self.runs("run").values()
+        hold = run["durations"]["hold"]["p50_ns"] / 1e9
+        shown = self.view("live")["Hold and release"].named()["hold p50"].value
+        self.assertAlmostEqual(shown, hold, delta=hold / 10)
+
+    def test_guarded_writes_have_the_numbers_of_the_table(self):
+        self.monitor("scrape")
+        self.lockmark("table stock --locks mysql/for_update,mysql/no_lock --repeats 1", "table")
+        self.check_table(self.view("comparison"), "table")
+        runs = self.runs("table")
+        shown = self.view("safety")["Guarded writes"].by("run")
+        for name, run in runs.items():
+            check(shown[name]["lost updates"], run["writes"]["lost_updates"], NUMBER, name)
+        self.assertGreater(max(row["lost updates"].value for row in shown.values()), 0)
+        agreement.check_latest_run(self.view("live"),
+                                   max(runs.values(), key=lambda r: r["run"]["started_utc"]))
+
     def test_a_scraped_table_and_a_broken_dashboard(self):
         self.monitor("scrape")
         self.lockmark("table --on local:redis --locks redis/lua,redis/redisson --repeats 2 "
@@ -382,6 +404,25 @@ class Quick(Case):
 
 
 class Extended(Case):
+    def test_each_kind_of_job_has_the_same_numbers_on_the_dashboards(self):
+        self.monitor("push")
+        jobs = ("contended", "open_rate", "short_wait", "mixed", "transfer", "flash_sale", "spike",
+                "replay", "stock")
+        for job in jobs:
+            with self.subTest(job):
+                session = self.lockmark(f"table {job} --locks redis/lua --repeats 1", job)
+                self.check_table(self.view("comparison", session=session), job)
+                (run,) = self.runs(job).values()
+                agreement.check_latest_run(self.view("live"), run)
+
+    def test_a_cluster_has_one_topology_in_every_command(self):
+        self.monitor("push")
+        url = self.enterContext(Servers("redis-cluster")).url
+        self.lockmark(f"run small.yaml --on {url}", "run")
+        self.lockmark(f"table small.yaml --on {url} --locks redis/lua --repeats 1", "table")
+        found = self.prometheus.query('group by (topology) ({topology!=""})')
+        self.assertEqual([series["metric"]["topology"] for series in found], ["redis-cluster"])
+
     def test_a_pushed_table(self):
         self.monitor("push")
         self.lockmark("table --on local:redis --locks redis/lua,redis/redisson --repeats 2",
@@ -430,7 +471,7 @@ class Extended(Case):
         agreement.check_latest_run(live, run)
         # Clients with their own keys do not hand a lock over.
         self.assertLessEqual(live.empty(), {"TPS now", "Hand-off to another client",
-                                            "Hand-off", "Fairness"})
+                                            "Hand-off", "Fairness", *WRITES})
         name = "redis/lua on redis"
         self.assertAlmostEqual(live["Client traffic per grant"].named()["commands"].value,
                                run["cost_per_acquire"]["client_commands_per_grant"], delta=0.6)
@@ -451,10 +492,10 @@ class Extended(Case):
         check(safety["Longest gap"].only(), gap, TIME, "Longest gap")
         self.assertGreaterEqual(safety["Seconds without a grant"].only().value, gap)
         self.assertEqual(safety["Seconds without a grant"].only().color, "orange")
-        self.assertEqual(safety.empty(), {"Violations by kind"})
+        self.assertEqual(safety.empty(), {"Violations by kind", "Guarded writes"})
         self.assertTrue(safety.annotations["fault"] and safety.annotations["start of a run"])
         self.assertFalse(safety.annotations["violation"])
-        self.assertLessEqual(self.view("live").empty(), {"TPS now"})
+        self.assertLessEqual(self.view("live").empty(), {"TPS now", *WRITES})
 
 
 if __name__ == "__main__":

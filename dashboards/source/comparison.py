@@ -72,7 +72,7 @@ def details() -> table.Panel:
         "Fairness and cost", "Commands and round trips are per grant. Fairness is 1 if all clients "
         "get equal shares. The command's grade also covers its limits and its other rows.",
         ["row", "session"], [
-            Column("acquire p99.9", styles.LATENCY, figure("p99.9")),
+            Column("lock p99.9", styles.LATENCY, figure("p99.9")),
             Column("hand-off p50", styles.SECONDS, figure("handoff_p50")),
             *(Column(name.replace("_", " "), styles.RATIO, figure(name))
               for name in ("fairness", "commands", "server_commands", "round_trips")),

@@ -160,7 +160,7 @@ def bucket_counts(histogram: str, matcher: str) -> str:
 def latency() -> list[Item]:
     return [
         Row("Latency"),
-        distribution("Acquire latency distribution", "Time from the scheduled start of an attempt "
+        distribution("Lock latency distribution", "Time from the scheduled start of an attempt "
                      "to its grant. The top row (+Inf) counts attempts that were not granted.",
                      bucket_counts(ACQUIRE, RESPONSE)),
         latency_over_time(),

@@ -54,13 +54,6 @@ def seconds(nanoseconds):
     return None if nanoseconds is None else nanoseconds / 1e9
 
 
-def bucket_of(value):
-    """The limits of the histogram bucket that contains a time in seconds."""
-    limits = [0, 5e-5, *(f * 10.0**power for power in range(-4, 2) for f in (1, 2, 3, 5)), 60]
-    limits.remove(50)
-    return next(pair for pair in zip(limits, limits[1:]) if value <= pair[1])
-
-
 def _table_figures(row):
     """For each result: its column, its value and its unit."""
     latency = row["acquire_ns"]
@@ -68,9 +61,12 @@ def _table_figures(row):
         ("violations", row["violations"], NUMBER),
         ("TPS", row["tps"], RATE),
         ("success rate", row["success_rate"], SHARE),
-        ("p50", seconds(latency["p50"]), TIME),
-        ("p99", seconds(latency["p99"]), TIME),
-        ("p99.9", seconds(latency["p999"]), TIME),
+        ("p50", seconds(row["latency_p50_ns"]), TIME),
+        ("p99", seconds(row["latency_p99_ns"]), TIME),
+        ("lost updates", row["lost_updates"], NUMBER),
+        ("oversold", row["oversold"], NUMBER),
+        ("unserved clients", row["unserved_clients"], NUMBER),
+        ("lock p99.9", seconds(latency["p999"]), TIME),
         ("hand-off p50", seconds(row["handoff_ns"]), TIME),
         ("fairness", row["fairness"], NUMBER),
         ("commands", row["commands_per_acquire"], NUMBER),
@@ -109,6 +105,11 @@ def check_table(view, rows, index):
     return compared
 
 
+def _latency(run, q):
+    series = run["writes"]["operation"] if run["writes"] else run["quantiles"]["response"]
+    return seconds(next(entry["value_ns"] for entry in series["quantiles"] if entry["q"] == q))
+
+
 def check_runs(view, runs):
     """`runs` maps the names of run folders to their run.json."""
     shown = view["Finished runs"].by("run")
@@ -117,6 +118,7 @@ def check_runs(view, runs):
         for column, expected, unit in [
                 ("violations", run["verdict"]["violations"], NUMBER),
                 ("TPS", run["tps"], RATE), ("success rate", run["success_rate"], SHARE),
+                ("p50", _latency(run, 0.5), TIME), ("p99", _latency(run, 0.99), TIME),
                 ("longest gap", seconds(run["longest_gap"]["length_ns"]), TIME)]:
             check(shown[name][column], expected, unit, f"{name}, {column}")
 
@@ -131,12 +133,11 @@ def check_latest_run(view, run):
     for part, name in (("queued", "queued for a client"), ("held", "behind a holder"),
                        ("releasing", "behind a release"), ("free", "with the key free")):
         check(waits[name], run["waits"]["all"][part], SHARE, name)
-    for entry in run["quantiles"]["response"]["quantiles"]:
-        if entry["q"] == 0.99 and entry["value_ns"] is not None:
-            # The report's histogram has three digits, so a value may be in the adjacent bucket.
-            exact = seconds(entry["value_ns"])
-            low, high = bucket_of(exact * 0.99)[0], bucket_of(exact * 1.01)[1]
-            assert low <= view["p99 latency"].only().value <= high, (exact, view["p99 latency"])
+    expected = {"p50 latency": (_latency(run, 0.5), TIME), "p99 latency": (_latency(run, 0.99), TIME),
+                "Lost updates": ((run["writes"] or {}).get("lost_updates"), NUMBER),
+                "Oversold": ((run["writes"] or {}).get("oversold"), NUMBER)}
+    for title, (value, unit) in expected.items():
+        check(None if title in view.empty() else view[title].only(), value, unit, title)
 
 
 def _step_latency(step, q):

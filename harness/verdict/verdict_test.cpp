@@ -16,6 +16,17 @@ ledger completed_ledger() {
   return done;
 }
 
+TEST(verdict, with_reservations_begins_with_what_passed) {
+  ledger found;
+  found.prove(kind::completed, 1);
+  found.refute(kind::advisory, {"verdict_few_granted", {"0.3"}});
+  ledger held = found;
+  held.prove(kind::exclusion, 100);
+  EXPECT_EQ(conclude(held).headline(),
+            "PASS with reservations: exclusion held, but only 0.3 % of the attempts were granted");
+  EXPECT_EQ(conclude(found).headline().find("held"), std::string::npos);
+}
+
 TEST(verdict, is_never_green_by_default) {
   EXPECT_EQ(conclude({}).is(), grade::undecided);
   EXPECT_EQ(conclude(plan_of_run({})).exit_status(), 3);

@@ -61,6 +61,22 @@ outcome made(double commands = 2) {
   return o;
 }
 
+TEST(gate_outcome, says_what_a_pass_could_have_missed) {
+  outcome o = made();
+  for (finding& f : o.found.metrics) f.shown = {.least = 0, .most = 0, .blind_spot = 0};
+  EXPECT_EQ(unresolved_text(o), "");
+  o.found.metrics.front().shown = {
+      .effect = -0.02, .least = -0.27, .most = 0.2, .blind_spot = 0.25};
+  const report::output result = output_of(o);
+  EXPECT_EQ(report::exit_status_of(result), 0);
+  for (const std::string& text :
+       {report::render(result, "text", {200, {}, true}), report::render(result, "text"),
+        report::render(result, "md"), report::render(result, "html"),
+        report::render(result, "json"), report::render(result, "junit")}) {
+    EXPECT_THAT(text, testing::HasSubstr("A slowdown could have been missed: up to 25 % in p50."));
+  }
+}
+
 TEST(gate_outcome, has_the_verdict_first) {
   EXPECT_THAT(outcome_text(made()), StartsWith("gate contended: PASS\n"));
   EXPECT_THAT(outcome_text(made(3)), StartsWith("gate contended: REGRESSION\n"));
