@@ -139,7 +139,7 @@ int print_list(const claims_options& g) {
   return 0;
 }
 
-claims::answer answer_named(const saved_json& name) {
+claims::answer answer_named(const std::string& name) {
   using enum claims::answer;
   for (const claims::answer known : {confirmed, refuted, depends}) {
     if (name == claims::name_of(known)) return known;
@@ -147,26 +147,35 @@ claims::answer answer_named(const saved_json& name) {
   return inconclusive;
 }
 
+struct saved_claim {
+  std::string claim, says, predicts, mind, verdict, because, explanation, explained_by;
+  struct experiment {
+    std::string label, job, topology, lock;
+    std::vector<std::string> set, runs;
+    LOCKMARK_FIELDS(label, job, topology, lock, set, runs)
+  };
+  std::vector<experiment> experiments;
+  LOCKMARK_FIELDS(claim, says, predicts, mind, verdict, because, explanation, explained_by,
+                  experiments)
+};
+
 // Uses the saved wording and verdict, because a later version may define the claim differently.
-claims::tested saved_claim(const saved_json& saved, const std::filesystem::path& file) {
+claims::tested claim_in(const saved_claim& saved, const std::filesystem::path& file) {
+  if (saved.claim.empty()) report::refuse_result(file.string(), "a claim has no name");
   claims::claim what;
-  saved.at("claim").get_to(what.id);
-  saved.at("says").get_to(what.says);
-  saved.at("predicts").get_to(what.predicts);
-  saved.at("mind").get_to(what.mind);
+  what.id = saved.claim;
+  what.says = saved.says;
+  what.predicts = saved.predicts;
+  what.mind = saved.mind;
   claims::runs_by_label runs;
-  for (const saved_json& x : saved.at("experiments")) {
-    what.experiments.push_back(
-        {x.at("label"), x.at("job"), x.at("topology"), x.at("lock"), x.at("set")});
-    for (const saved_json& name : x.at("runs")) {
-      runs[what.experiments.back().label].push_back(run_beside(file, name));
-    }
+  for (const saved_claim::experiment& x : saved.experiments) {
+    what.experiments.push_back({x.label, x.job, x.topology, x.lock, x.set});
+    for (const std::string& name : x.runs) runs[x.label].push_back(run_beside(file, name));
   }
-  return {
-      what,
-      claims::evidence(std::move(runs)),
-      {answer_named(saved.at("verdict")), saved.at("because"),
-       answer_named(saved.value("explanation", saved_json())), saved.value("explained_by", "")}};
+  return {what,
+          claims::evidence(std::move(runs)),
+          {answer_named(saved.verdict), saved.because, answer_named(saved.explanation),
+           saved.explained_by}};
 }
 
 }  // namespace
@@ -174,7 +183,8 @@ claims::tested saved_claim(const saved_json& saved, const std::filesystem::path&
 report::output open_claims(const context& c, const std::filesystem::path& file) {
   const std::string text = read_result_file(file);
   std::vector<claims::tested> all;
-  for (const saved_json& saved : saved_json::parse(text)) all.push_back(saved_claim(saved, file));
+  for (const auto& saved : stored::decode<std::vector<saved_claim>>(saved_json::parse(text)))
+    all.push_back(claim_in(saved, file));
   const auto index = read_index(file.parent_path(), "claims");
   return with_failures(claims::output_of(all, own_name(c)),
                        index ? index->failures : std::vector<failed_run>{});

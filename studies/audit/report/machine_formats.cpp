@@ -7,7 +7,6 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/data/record.hpp"
 #include "harness/report/rows/read.hpp"
-#include "harness/report/text/formats.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
@@ -78,45 +77,65 @@ report::record case_record(const audit_result& r, const case_result& c) {
   return fields;
 }
 
-duration duration_in(const nlohmann::ordered_json& value, double ms_per_unit) {
+struct saved_event {
+  double ms = 0;
+  std::string client, kind, text, reply;
+  std::uint64_t repeats = 0;
+  bool proof = false;
+  LOCKMARK_FIELDS(ms, client, kind, text, reply, repeats, proof)
+};
+
+struct saved_case {
+  std::string id, title, result, finding, cause, note, unmet_premise, replay;
+  std::vector<std::string> rules;
+  bool accepted = false;
+  std::uint64_t attempts = 0, failures = 0;
+  double seconds = 0;
+  std::vector<saved_event> trace;
+  LOCKMARK_FIELDS(id, title, result, finding, cause, note, unmet_premise, replay, rules, accepted,
+                  attempts, failures, seconds, trace)
+};
+
+struct saved_audit {
+  std::string lock, client, features, target, started_utc, client_file, rerun, cpu, server_version,
+      lockmark_version, doubt;
+  bool features_assumed = false, complete = false;
+  double seconds = 0, lease_s = 0, session_timeout_s = 0;
+  std::optional<std::uint64_t> seed;
+  std::vector<std::string> notes;
+  std::optional<std::vector<saved_case>> cases;
+  LOCKMARK_FIELDS(lock, client, features, target, started_utc, client_file, rerun, cpu,
+                  server_version, lockmark_version, doubt, features_assumed, complete, seconds,
+                  lease_s, session_timeout_s, seed, notes, cases)
+};
+
+duration from_ms(double ms) {
   constexpr double most_ms = 1e12;
-  const double ms = std::clamp(value.get<double>() * ms_per_unit, 0.0, most_ms);
-  return std::chrono::milliseconds{std::llround(ms)};
+  return std::chrono::milliseconds{std::llround(std::clamp(ms, 0.0, most_ms))};
 }
 
-std::uint32_t count_in(const nlohmann::ordered_json& value) {
-  return static_cast<std::uint32_t>(stored::decode<std::uint64_t>(value));
-}
-
-// Empty if the field is null, or missing as in older versions.
-std::string optional_text_in(const nlohmann::ordered_json& saved, const char* name) {
-  return report::shown(stored::member_of(saved, name), "");
-}
-
-case_result case_in(const nlohmann::ordered_json& saved, const std::string& file) {
-  case_result c{saved.at("id"), saved.at("title")};
-  const auto result = saved.at("result").get<std::string>();
-  const auto is = std::ranges::find(all_verdicts, result, [](verdict v) { return name_of(v); });
-  if (is == all_verdicts.end()) report::refuse_result(file, "unknown result " + result);
+case_result case_in(const saved_case& s, const std::string& file) {
+  case_result c{s.id, s.title};
+  const auto is = std::ranges::find(all_verdicts, s.result, [](verdict v) { return name_of(v); });
+  if (is == all_verdicts.end()) report::refuse_result(file, "unknown result " + s.result);
   c.shown.is = *is;
-  c.shown.finding = saved.at("finding");
-  c.shown.rules = saved.value("rules", std::vector<std::string>{});
-  c.shown.cause = optional_text_in(saved, "cause");
-  c.shown.note = optional_text_in(saved, "note");
-  c.shown.unmet_premise = optional_text_in(saved, "unmet_premise");
-  c.replay_id = optional_text_in(saved, "replay");
-  c.is_accepted = saved.at("accepted");
-  c.attempts = count_in(saved.at("attempts"));
-  c.failures = count_in(saved.at("failures"));
-  c.took = duration_in(saved.at("seconds"), 1000);
-  for (const auto& e : saved.at("trace")) {
-    const auto name = e.at("kind").get<std::string>();
-    const auto kind = std::ranges::find(event_kinds, name);
-    if (kind == event_kinds.end()) report::refuse_result(file, "unknown kind of event " + name);
-    c.shown.events.push_back({duration_in(e.at("ms"), 1), e.at("client"),
-                              static_cast<event_kind>(kind - event_kinds.begin()), e.at("text"),
-                              e.at("reply"), count_in(e.at("repeats"))});
-    c.shown.events.back().is_proof = e.value("proof", false);
+  c.shown.finding = s.finding;
+  c.shown.rules = s.rules;
+  c.shown.cause = s.cause;
+  c.shown.note = s.note;
+  c.shown.unmet_premise = s.unmet_premise;
+  c.replay_id = s.replay;
+  c.is_accepted = s.accepted;
+  c.attempts = static_cast<std::uint32_t>(s.attempts);
+  c.failures = static_cast<std::uint32_t>(s.failures);
+  c.took = from_ms(1000 * s.seconds);
+  for (const saved_event& e : s.trace) {
+    const auto kind = std::ranges::find(event_kinds, e.kind);
+    if (kind == event_kinds.end()) report::refuse_result(file, "unknown kind of event " + e.kind);
+    c.shown.events.push_back({from_ms(e.ms), e.client,
+                              static_cast<event_kind>(kind - event_kinds.begin()), e.text, e.reply,
+                              static_cast<std::uint32_t>(e.repeats)});
+    c.shown.events.back().is_proof = e.proof;
   }
   return c;
 }
@@ -154,31 +173,29 @@ std::string audit_json(const audit_result& r, const verdicts::verdict& v) {
 }
 
 audit_result read_audit(std::string_view json_text, const std::string& file) {
-  const auto saved = report::parse_result(json_text, file, "schema", "an audit.json");
+  const auto s = report::decode_result<saved_audit>(
+      report::parse_result(json_text, file, "schema", "an audit.json"), file);
+  if (!s.cases) report::refuse_result(file, "it has no cases");
   audit_result r;
-  try {
-    r.lock = saved.at("lock");
-    r.client = saved.at("client");
-    r.features = saved.at("features");
-    r.features_are_assumed = saved.at("features_assumed");
-    r.target = saved.at("target");
-    r.started_utc = saved.at("started_utc");
-    r.took = duration_in(saved.at("seconds"), 1000);
-    r.lease = duration_in(saved.at("lease_s"), 1000);
-    r.session_timeout = duration_in(saved.at("session_timeout_s"), 1000);
-    r.is_complete = saved.at("complete");
-    if (stored::member_of(saved, "seed").is_number_unsigned()) r.seed = saved.at("seed");
-    for (const auto& note : saved.at("notes")) r.notes.push_back(note.get<std::string>());
-    for (const auto& one : saved.at("cases")) r.cases.push_back(case_in(one, file));
-  } catch (const nlohmann::ordered_json::exception& e) {
-    report::refuse_result(file, e.what());
-  }
-  r.client_file = optional_text_in(saved, "client_file");
-  r.rerun = optional_text_in(saved, "rerun");
-  r.cpu = optional_text_in(saved, "cpu");
-  r.server_version = optional_text_in(saved, "server_version");
-  r.lockmark_version = optional_text_in(saved, "lockmark_version");
-  r.doubt = optional_text_in(saved, "doubt");
+  r.lock = s.lock;
+  r.client = s.client;
+  r.features = s.features;
+  r.features_are_assumed = s.features_assumed;
+  r.target = s.target;
+  r.started_utc = s.started_utc;
+  r.took = from_ms(1000 * s.seconds);
+  r.lease = from_ms(1000 * s.lease_s);
+  r.session_timeout = from_ms(1000 * s.session_timeout_s);
+  r.is_complete = s.complete;
+  r.seed = s.seed.value_or(r.seed);
+  r.notes = s.notes;
+  for (const saved_case& one : *s.cases) r.cases.push_back(case_in(one, file));
+  r.client_file = s.client_file;
+  r.rerun = s.rerun;
+  r.cpu = s.cpu;
+  r.server_version = s.server_version;
+  r.lockmark_version = s.lockmark_version;
+  r.doubt = s.doubt;
   r.saved_json = json_text;
   return r;
 }
