@@ -459,6 +459,8 @@ constexpr std::array registry{
            .is_per_run = true},
 };
 
+static_assert(std::ranges::equal(registry, metric_names, {}, &figure::name));
+
 std::string folded_name(std::string_view name) {
   std::string folded;
   for (const unsigned char c : name) {
@@ -500,9 +502,9 @@ const figure* find_figure(std::string_view name) {
   return at == registry.end() ? nullptr : at;
 }
 
-const figure& known_figure(std::string_view name) {
-  const figure* const found = find_figure(name);
-  if (found == nullptr) throw std::logic_error(fmt::format("unknown metric {}", name));
+const figure& known_figure(metric_name name) {
+  const figure* const found = find_figure(name.text);
+  if (found == nullptr) throw std::logic_error(fmt::format("unknown metric {}", name.text));
   return *found;
 }
 

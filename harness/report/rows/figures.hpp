@@ -2,11 +2,13 @@
 // claims are derived from it.
 //
 // To add a figure: write it to run.json, describe it in run.schema.json, add it to
-// stored::run_record, and add its row here.
+// stored::run_record, and add its name here and its row in figures.cpp.
 // Its CSV column comes after the released ones, whose order is fixed in table.cpp. To make it a
 // headline metric, also add it to headline.hpp.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -35,6 +37,67 @@ struct reading {
 };
 
 reading recovery_of(const stored::fault& fault);
+
+inline constexpr auto metric_names = std::to_array<std::string_view>({"success_rate",
+                                                                      "tps",
+                                                                      "samples",
+                                                                      "p50",
+                                                                      "p90",
+                                                                      "p95",
+                                                                      "p99",
+                                                                      "p99.9",
+                                                                      "p99.99",
+                                                                      "max",
+                                                                      "handoff_p50",
+                                                                      "handoff_p99",
+                                                                      "held",
+                                                                      "owner_changes",
+                                                                      "fairness",
+                                                                      "worst_success",
+                                                                      "worst_p99",
+                                                                      "commands",
+                                                                      "server_commands",
+                                                                      "round_trips",
+                                                                      "wakeups",
+                                                                      "commands_per_second",
+                                                                      "violations",
+                                                                      "errors",
+                                                                      "error_rate",
+                                                                      "overlaps_among_others",
+                                                                      "late_writes_refused",
+                                                                      "misjudged_without_order",
+                                                                      "recovery",
+                                                                      "longest_gap",
+                                                                      "granted_p50",
+                                                                      "granted_p99",
+                                                                      "late_grants",
+                                                                      "data_left",
+                                                                      "operation_p50",
+                                                                      "operation_p99",
+                                                                      "operation_p90",
+                                                                      "operation_max",
+                                                                      "committed_p50",
+                                                                      "committed_p99",
+                                                                      "retries",
+                                                                      "lost_updates",
+                                                                      "oversold",
+                                                                      "sold_out",
+                                                                      "rejected_writes",
+                                                                      "deadlocks",
+                                                                      "unserved_clients"});
+
+// The name of a metric. A literal that is not in metric_names does not compile.
+struct metric_name {
+  template <std::size_t Size>
+  consteval metric_name(const char (&literal)[Size])
+      : text(metric_names.at(static_cast<std::size_t>(std::ranges::find(metric_names, literal) -
+                                                      metric_names.begin()))) {}
+  template <class Text>
+    requires(!std::is_array_v<Text> && std::is_convertible_v<Text, std::string_view>)
+  metric_name(const Text& name) : text(name) {}
+
+  std::string_view text;
+};
 
 struct figure {
   std::string_view name;   // the name in --fail and in claims
@@ -89,7 +152,7 @@ std::string metric_label(const figure& f);
 // hyphens and underscores do not matter. Null for an unknown name.
 const figure* find_figure(std::string_view name);
 // REQUIRES: a figure has the name.
-const figure& known_figure(std::string_view name);
+const figure& known_figure(metric_name name);
 // "p50, p90, ..."
 std::string figure_names();
 

@@ -138,7 +138,7 @@ void add_footnotes(const stored::run_record& s, row& r) {
     r.reasons.push_back(*r.untested);
 }
 
-std::size_t place_of(std::string_view name) {
+std::size_t place_of(metric_name name) {
   return static_cast<std::size_t>(&known_figure(name) - figures().data());
 }
 
@@ -149,15 +149,15 @@ const std::optional<interval>& row::interval_of(const figure& f) const {
   return intervals.empty() ? none : intervals[place_of(f.name)];
 }
 
-const reading& row::operator[](std::string_view name) const {
+const reading& row::operator[](metric_name name) const {
   return values[place_of(name)];
 }
 
-reading& row::operator[](std::string_view name) {
+reading& row::operator[](metric_name name) {
   return values[place_of(name)];
 }
 
-std::string row::cell(std::string_view name) const {
+std::string row::cell(metric_name name) const {
   const figure& f = known_figure(name);
   return cell_text(f, (*this)[name], is_bound(f));
 }

@@ -124,15 +124,15 @@ struct row {
 
   // REQUIRES: a figure's name.
   const std::optional<interval>& interval_of(const figure& f) const;
-  const reading& operator[](std::string_view name) const;
-  reading& operator[](std::string_view name);
+  const reading& operator[](metric_name name) const;
+  reading& operator[](metric_name name);
   std::uint64_t samples() const;
   bool is_bound(const figure& f) const { return bound && affected.includes(f); }
   bool may_be_better(const figure& f) const {
     return is_bound(f) || (*this)[f.name].is_upper_bound;
   }
   // The value of the metric as tables show it. REQUIRES: a figure's name.
-  std::string cell(std::string_view name) const;
+  std::string cell(metric_name name) const;
   // The row has no run, and its reasons say why.
   bool is_unmeasured() const { return run.empty() && !complete; }
   bool is_external() const;  // a shipped client or the user's own
