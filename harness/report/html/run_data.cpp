@@ -128,7 +128,7 @@ void add_figures(const subject& s, json& data) {
   if (r.has_unserved_clients()) {
     data["tiles"].push_back({{"head", "unserved clients"},
                              {"text", r.cell("unserved_clients")},
-                             {"note", "never got the lock, and are not in the latencies"}});
+                             {"note", "never got the lock"}});
   }
   if (r["late_grants"].value > 0) {
     const std::string overrun = time_text(s.run.late_grants.max_overrun_ns);

@@ -133,8 +133,6 @@ std::string success_text(const recorded_run& run, const row& r) {
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
     if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n, counter_text(name, run)));
   });
-  if (r.has_unserved_clients())
-    others.push_back(text_of({"table_unserved", {r.cell("unserved_clients")}}));
   if (run.late_grants.count > 0) {
     others.push_back(fmt::format("{} granted up to {} after the timeout", *run.late_grants.count,
                                  time_text(run.late_grants.max_overrun_ns)));

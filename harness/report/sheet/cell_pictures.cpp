@@ -36,7 +36,7 @@ std::string css_percent(double share) {
 
 json bar_drawing(const cell_bar& bar, double longest) {
   if (!(longest > 0)) return nullptr;
-  json data{{"length", css_percent(bar.value / longest)}};
+  json data{{"length", css_percent(bar.value / longest)}, {"is_bound", bar.is_lower_bound}};
   if (bar.high > bar.low) {
     data["whisker"] = {{"left", css_percent(bar.low / longest)},
                        {"width", css_percent((bar.high - bar.low) / longest)}};

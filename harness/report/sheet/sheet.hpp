@@ -53,6 +53,7 @@ struct cell_bar {
   double value = 0;
   double low = 0;  // the range of the runs, if `high` is above it
   double high = 0;
+  bool is_lower_bound = false;
 };
 
 // A change and its confidence interval, in multiples of the tolerance. 0 is no change, and 1 is as

@@ -89,7 +89,7 @@ TEST(closing, never_praises_what_is_not_sound) {
   wrong.safety_class = "none";
   const std::vector<row> rows{violated, invalid, untested, bound, wrong};
   EXPECT_EQ(closing_text(rows),
-            "No safety guarantee: redis/setnx. Limited by the load generator: "
+            "No safety guarantee: redis/setnx. Limited by the load generator or its machine: "
             "mysql/get_lock. Not tested: etcd/rw. DID NOT HOLD: redis/getset. INVALID or "
             "incomplete (do not use these results): etcd/mutex.");
   EXPECT_THAT(closing_text(rows, language::chinese),

@@ -216,9 +216,9 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
     has_grants_beside_ = true;
     cell.text += is_brief_ ? " (" + grants + ")" : text_of({"table_grants_beside", {grants}}, in_);
   }
-  if (is_page_ && value.value && !value.censored && f.in != unit::count && !omits_clients(*r, f)) {
+  if (is_page_ && value.value && !value.refused && f.in != unit::count && !omits_clients(*r, f)) {
     const interval runs = r->interval_of(f).value_or(interval{});
-    cell.bar = {*value.value, runs.low, runs.high};
+    cell.bar = {*value.value, runs.low, runs.high, value.censored};
   }
   return cell;
 }
