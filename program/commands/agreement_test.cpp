@@ -197,7 +197,10 @@ TEST_P(agreement, of_a_run_and_its_row) {
   verdicts::ledger more;
   more.record(added_);
   report::recorded_run run = passing_run();
-  verdicts::add_conclusion(report::edited(run).content, more);
+  {
+    report::edited changed(run);
+    verdicts::add_conclusion(changed.content, more);
+  }
   EXPECT_EQ(run.content().at("conclusion").at("grade"), expected_.grade);
   EXPECT_EQ(run.content().at("conclusion").at("exit_status"), expected_.exit_status);
 

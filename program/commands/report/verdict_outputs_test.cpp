@@ -72,7 +72,9 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
   content["run"]["window_s"] = 20;
   content["handoff"]["idle_while_wanted_share"] = 0.75;
   content["verdict"]["progress"]["suspect_keys"] = 1;
-  const auto verdict = [&content] { return verdicts::conclude(verdicts::ledger_of_run(content)); };
+  const auto verdict = [&content] {
+    return verdicts::conclude(verdicts::ledger_of_run(stored::load_run(content)));
+  };
   content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 10e9}};
   EXPECT_EQ(verdict().exit_status(), 0);
   content["longest_gap"]["length_ns"] = 15e9;
@@ -92,7 +94,9 @@ TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
   content["run"].update({{"window_s", 20}, {"keys", 1}});
   content["stages"].push_back("a stage whose rate is zero");
   content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 15e9}};
-  const auto verdict = [&content] { return verdicts::conclude(verdicts::ledger_of_run(content)); };
+  const auto verdict = [&content] {
+    return verdicts::conclude(verdicts::ledger_of_run(stored::load_run(content)));
+  };
   content["handoff"]["idle_while_wanted_share"] = 0.01;
   EXPECT_EQ(verdict().headline(), "PASS");
   content["handoff"]["idle_while_wanted_share"] = 0.75;

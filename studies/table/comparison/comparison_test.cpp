@@ -131,7 +131,7 @@ comparison with_unguaranteed_locks(layout shape) {
     if (r.lock == "redis/setnx") r.safety_class = "none";
     if (r.is_own_client()) r.client_file = "src/mine.py";
     if (shape == layout::sweep) r.sweep = "hold=1ms";
-    r.origin = provenance_of_run(sample_origin());
+    r.origin = provenance_of_run(stored::load_run(sample_origin()));
   }
   return c;
 }
@@ -198,7 +198,8 @@ TEST(comparison_output, fits_80_columns_and_has_its_provenance_in_every_layout) 
        {layout::overview, layout::topologies, layout::sweep, layout::by_scenario}) {
     for (const language in : {language::english, language::chinese}) {
       output result = output_of(with_unguaranteed_locks(shape), in, false);
-      add_provenance(provenance_of_run(sample_origin()), result.cases.emplace_back());
+      add_provenance(provenance_of_run(stored::load_run(sample_origin())),
+                     result.cases.emplace_back());
       expect_in_every_format(result, sample_origin_texts());
       const std::string text = render(result, "text", {80});
       expect_lines_fit(text, 80);

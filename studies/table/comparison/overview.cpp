@@ -108,7 +108,7 @@ sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& f
 }
 
 sheet_chart search_chart(const row_refs& peaks, const findings& found, bool of_tps, language in) {
-  const figure& f = known_figure(of_tps ? "tps" : "p50");
+  const figure& f = of_tps ? known_figure("tps") : known_figure("p50");
   sheet_chart chart{
       translated(of_tps ? "TPS versus clients" : "Latency versus clients", in),
       {translated("clients", in), unit::number, {}, axis_kind::logarithmic},

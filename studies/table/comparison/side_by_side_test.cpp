@@ -16,7 +16,7 @@ row three_runs(const char* lock, double tps) {
   std::vector<row> runs(3, measured_row());
   for (std::size_t i = 0; i < runs.size(); ++i) {
     runs[i].lock = lock;
-    runs[i].origin = provenance_of_run(sample_origin());
+    runs[i].origin = provenance_of_run(stored::load_run(sample_origin()));
     runs[i]["tps"] = {tps - 10 + 10 * static_cast<double>(i)};
   }
   return merged(runs);
