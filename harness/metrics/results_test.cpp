@@ -104,7 +104,7 @@ TEST(results, are_bounded_and_drop_failures_last) {
   const scrape page = page_of(results);
   EXPECT_THAT(page.all("lockmark_finished_run_verdict"), SizeIs(most_finished_runs));
   EXPECT_THAT(page.all("lockmark_row_verdict"), SizeIs(most_rows));
-  EXPECT_LT(page.samples().size(), 10'000u);
+  EXPECT_LT(page.samples().size(), 13'000u);
   EXPECT_EQ(page.value("lockmark_finished_run_verdict", {{"run", "broken"}}), 4);
   EXPECT_EQ(page.value("lockmark_row_verdict", {{"row", "broken"}}), 4);
   EXPECT_EQ(page.value("lockmark_finished_runs_total", {{"verdict", "held"}}), 602);

@@ -32,7 +32,8 @@ recorded_run run_of(const std::string& lock, const std::string& scenario, int vi
                         {"held", violations == 0},
                         {"valid", true},
                         {"exposure", {{"chances", 9}}}};
-  content["safety"] = {{"guard", {{"stale_accesses", violations}, {"fenced", false}}}};
+  content["safety"] = {{"certain_violations", violations},
+                       {"guard", {{"stale_accesses", violations}, {"fenced", false}}}};
   content["provenance"] = {{"lock_options", json::object()}};
   content["faults"] = json::array({fault});
   return {"run", content};
@@ -226,7 +227,7 @@ TEST(fault_summary, fits_any_number_of_locks_with_the_worst_first) {
 }
 
 TEST(fault_matrix, refuses_what_is_no_run) {
-  EXPECT_THROW(fault_cells({{"x", json::object()}}), usage_error);
+  EXPECT_THROW(fault_cells({run_in(R"({"schema_version": "1.2"})", "x/run.json")}), usage_error);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ const std::vector<reserved_decision>& reserved_decisions() {
        "only a verdict is green: use report::tone_of()"},
       {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},
        {"harness/report/verdict_view.cpp", "harness/report/test_case.hpp",
-        "harness/report/junit/junit.cpp"},
+        "harness/report/junit/junit.cpp", "harness/report/output.cpp"},
        "a JUnit case gets its outcome from report::set_result()"},
       {{"at(\"held\")", "\"verdict\", \"held\"", "/verdict/held"},
        {"harness/verdict/"},

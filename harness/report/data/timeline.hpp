@@ -1,3 +1,4 @@
+// A run's timeline.jsonl as CSV.
 #pragma once
 
 #include <filesystem>

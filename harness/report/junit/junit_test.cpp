@@ -136,7 +136,8 @@ TEST(junit, counts_by_scenario) {
   EXPECT_EQ(value("/testsuites/testsuite[1]/@timestamp"), "2026-01-31T09:05:07");
   EXPECT_EQ(value("/testsuites/testsuite[2]/testcase[2]/error/@message"), "no server at h");
   EXPECT_EQ(value("/testsuites/testsuite[1]/properties/property[@name=\"seed\"]/@value"), "1");
-  EXPECT_EQ(value("count(/testsuites/testsuite[1]/testcase/properties)"), "0");
+  EXPECT_EQ(value("count(/testsuites/testsuite[1]/testcase//property[@name=\"seed\"])"), "0");
+  EXPECT_EQ(value("//testcase[failure]//property[@name=\"violations\"]/@value > 0"), "true");
 }
 
 // Names with markup in them, control characters, invalid UTF-8: the XML stays well-formed and keeps

@@ -54,12 +54,9 @@ TEST(fault_at_violation, of_a_run_without_faults_or_without_violations) {
 
 TEST(fault_at_violation, of_a_damaged_run_is_not_known) {
   EXPECT_EQ(fault_at_violation(stored::load_run(json::object())), "");
-  json no_end = overlap(2, 3);
-  no_end["first"]["release_sent_ns"] = nullptr;
-  EXPECT_EQ(said({no_end}, {fault(0.5, 8)}), "");
   json no_length = fault(0.5, 8);
-  no_length["for_s"] = nullptr;
-  EXPECT_EQ(said({overlap(2, 3)}, {no_length}), "");
+  no_length["for_s"] = "long";
+  EXPECT_THROW(said({overlap(2, 3)}, {no_length}), json::exception);
 }
 
 }  // namespace

@@ -31,14 +31,14 @@ TEST(run_text, complete_run) {
         "verdict    held: no violation in 5000 contended requests (violation rate below 1 in 1666, "
         "with 95 % confidence)",
         "figures    valid\n", "95.0 % of 5020 attempts; 251 timed out",
-        "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s",
+        "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s", "grants     p50 ",
         "to another client p50 800 us", "(n=4000)", "Jain's index 1.00 over short windows",
         "2.00 commands, 2.00 round", "timer lag p99 30.0 us",
         "2000000 cycles/s without a server"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
   EXPECT_THAT(text, Not(HasSubstr("p99.99")));
-  EXPECT_LE(std::count(text.begin(), text.end(), '\n'), 17);
+  EXPECT_LE(std::count(text.begin(), text.end(), '\n'), 18);
 }
 
 // Where the first lines scroll away, the verdict is still to be seen.

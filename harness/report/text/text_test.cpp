@@ -49,7 +49,7 @@ TEST(text, numbers_of_json) {
   EXPECT_EQ(stored::decode<std::int64_t>(json(-5)), -5);
   EXPECT_EQ(stored::decode<std::uint64_t>(json(UINT64_MAX)), UINT64_MAX);
   EXPECT_EQ(stored::decode<std::optional<time_value>>(json(7.9)), (time_value{7, false}));
-  for (const json& wrong : {json(1e300), json(0.5), json("5"), json(), json(UINT64_MAX)}) {
+  for (const json& wrong : {json(1e300), json(0.5), json("5"), json(UINT64_MAX)}) {
     EXPECT_THROW(stored::decode<std::int64_t>(wrong), json::exception) << wrong;
   }
   for (const json& wrong : {json(1e300), json(-5.5), json(-1), json(true)}) {

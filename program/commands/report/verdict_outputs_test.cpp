@@ -54,7 +54,7 @@ TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
   run::sample_run losing, pausing;
   EXPECT_TRUE(verdict_on(losing.r).is_green());
   losing.r.totals.counts[run::counter::release_not_owner] = 3;
-  EXPECT_THAT(verdict_on(losing.r).headline(), HasSubstr("reservations: 3 of"));
+  EXPECT_THAT(verdict_on(losing.r).headline(), HasSubstr("reservations: exclusion held, but 3 of"));
   pausing.r.found.longest_gap_ns = 2'900'000'000;
   EXPECT_THAT(verdict_on(pausing.r).headline(), HasSubstr("no attempt was granted for 2.9 s"));
 }
@@ -82,7 +82,8 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
   content["faults"].push_back({{"at_s", 1}, {"for_s", 0}, {"recovery_ns", 2e9}});
   EXPECT_EQ(verdict().exit_status(), 3);
   content["faults"][0].update({{"recovery_ns", nullptr}, {"keys_never", 1}});
-  EXPECT_THAT(verdict().headline(), HasSubstr("PASS with reservations: the lock did not recover"));
+  EXPECT_THAT(verdict().headline(),
+              HasSubstr("PASS with reservations: exclusion held, but the lock did not recover"));
   content["faults"][0]["at_s"] = 12;
   EXPECT_EQ(verdict().exit_status(), 3);
   content["faults"][0] = {{"kind", "delay"}, {"at_s", 1}, {"for_s", 60}, {"recovery_ns", 1e6}};
@@ -92,7 +93,7 @@ TEST(verdict_outputs, a_lock_that_stops_granting_does_not_pass_unless_a_fault_ex
 TEST(verdict_outputs, a_final_gap_counts_only_if_clients_were_waiting) {
   auto content = without_intervals(run::sample_run().r);
   content["run"].update({{"window_s", 20}, {"keys", 1}});
-  content["stages"].push_back("a stage whose rate is zero");
+  content["stages"].push_back({{"to_per_s", 0}});
   content["longest_gap"] = {{"began_ns", 5e9}, {"length_ns", 15e9}};
   const auto verdict = [&content] {
     return verdicts::conclude(verdicts::ledger_of_run(stored::load_run(content)));

@@ -20,7 +20,7 @@ std::string failure_with(connecting baseline, connecting candidate, const char* 
       const int opened = (block % 4 == 0 ? side.at_start : 0) + side.in_each_block +
                          (block == 0 ? side.by_others : 0);
       nlohmann::ordered_json content;
-      content["run"] = {{"id", block / 4},
+      content["run"] = {{"id", std::to_string(block / 4)},
                         {"complete", true},
                         {"loop", loop},
                         {"instances", 2},

@@ -52,11 +52,11 @@ std::string unresolved_text(const outcome& o) {
   std::vector<std::string> sizes;
   for (const finding& f : o.found.metrics) {
     const assessment& a = f.shown;
-    if (f.of.exact || a.most - a.least <= f.of.tolerated) continue;
-    const double worsening = std::max({a.blind_spot, a.most, f.of.tolerated});
-    const double percent = std::ceil(100 * std::abs(change_of(f.of, worsening)));
+    const double worsening = std::max(a.blind_spot, a.most);
+    if (f.of.exact || a.most - a.least <= f.of.tolerated || worsening <= f.of.tolerated) continue;
+    const double percent = 100 * std::abs(change_of(f.of, worsening));
     const std::string size = std::isfinite(worsening) && f.is_change_known
-                                 ? fmt::format("up to {:.0f} %", percent)
+                                 ? fmt::format("up to {:.{}f} %", percent, percent < 9.5 ? 1 : 0)
                                  : "any size";
     sizes.push_back(size + " in " + label_of(f.of.name));
   }

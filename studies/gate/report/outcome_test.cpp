@@ -239,9 +239,11 @@ outcome against_one_millisecond(const block& candidate) {
 }
 
 TEST(gate_brief, ends_with_the_verdict_and_its_cause) {
-  EXPECT_THAT(one_screen_of(made()), AllOf(testing::EndsWith("\nPASS: no regression was found.\n"),
-                                           testing::ContainsRegex("total TPS .* o +: +] +PASS"),
-                                           Not(HasSubstr("missed"))));
+  EXPECT_THAT(
+      one_screen_of(made()),
+      AllOf(testing::EndsWith("\nPASS: no regression was found.\nA slowdown could have been "
+                              "missed: up to 0.8 % in success rate.\n"),
+            testing::ContainsRegex("total TPS .* o +: +] +PASS")));
   EXPECT_THAT(
       one_screen_of(made(3)),
       AllOf(Not(HasSubstr("p99")),
@@ -285,7 +287,7 @@ TEST(gate_brief, keeps_a_reservation_among_many_notes) {
   o.checks.refute(verdicts::kind::advisory, std::string("a client starved"));
   EXPECT_THAT(one_screen_of(o),
               AllOf(HasSubstr("2 more notes"),
-                    testing::EndsWith("PASS with reservations: a client starved.\n")));
+                    HasSubstr("--verbose\nPASS with reservations: a client starved.\n")));
 }
 
 TEST(gate_brief, leaves_the_flaws_of_discarded_blocks_to_the_full_form) {
@@ -299,7 +301,7 @@ TEST(gate_brief, leaves_the_flaws_of_discarded_blocks_to_the_full_form) {
 TEST(gate_page, draws_the_intervals_before_the_folded_statistics) {
   const std::string page = report::render(output_of(made()), "html");
   EXPECT_LT(page.find("class=\"interval"), page.find("<details"));
-  EXPECT_LT(page.find("<details"), page.find("could have been missed"));
+  EXPECT_LT(page.find("<details"), page.rfind("could have been missed"));
   EXPECT_THAT(page, Not(HasSubstr("acquire_p99")));
 }
 

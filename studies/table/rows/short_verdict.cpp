@@ -108,6 +108,10 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
   }
   if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {
     caveats.push_back(bounds_caveat(rows, to));
+    // A review has no --verbose to turn to.
+    const std::string why =
+        text_of(std::ranges::find_if(to.verdict.findings(), is_about_bound)->why, to.in);
+    if (to.made_for == medium::markdown) caveats.back() += " (" + why + ")";
   }
   if (to.is_brief) to.conclusion.add_all(answers, text_role::line);
   add_short_headline(reason, to);

@@ -137,13 +137,14 @@ TEST(table, csv) {
             "lockmark_version,grade,headline,command_grade,limits,granted_p50_ns,granted_p99_ns,"
             "late_grants,refused_metrics,clients,pipelined,syncs_to_disk,"
             "operation_p50_ns,operation_p99_ns,retries,lost_updates,oversold,sold_out,"
-            "rejected_writes,deadlocks,write,control,database\r");
+            "rejected_writes,deadlocks,write,control,database,latency_span,latency_p50_ns,latency_"
+            "p99_ns,unserved_clients\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
             ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,,,"
-            ",,,,,,,,,,false,\r");
+            ",,,,,,,,,,false,,acquire,1200000,12340000,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
@@ -153,7 +154,7 @@ TEST(table, csv) {
       "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
       "redis/setnx,,true,,,,,,undecided,\"UNDECIDED: the run has not ended yet, or was killed\","
       "undecided,,,,,,,,"
-      ",,,,,,,,,,false,\r");
+      ",,,,,,,,,,false,,acquire,,,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -194,7 +195,8 @@ TEST(table, json_keys) {
                     "reimplementation", "sweep", "measured", "name", "client_file",
                     "safety_declared", "started_utc", "cpu", "server_version", "client_version",
                     "lockmark_version", "grade", "headline", "clients", "pipelined",
-                    "syncs_to_disk", "write", "control", "database", "command_grade"));
+                    "syncs_to_disk", "write", "control", "database", "latency_span",
+                    "latency_p50_ns", "latency_p99_ns", "unserved_clients", "command_grade"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
