@@ -126,7 +126,8 @@ std::string verdict::explanation(language in) const {
                          ? reason(in)
                          : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
   // A pass starts with what passed.
-  if (grade_ != grade::qualified || lock_state_of(obligations()) != lock_state::held) return text;
+  const ledger tested = obligations().where([](const obligation& o) { return !o.is_note(); });
+  if (grade_ != grade::qualified || lock_state_of(tested) != lock_state::held) return text;
   return text_of({findings_[0].subject.empty() ? "verdict_held_but" : "verdict_held_and", {text}},
                  in);
 }

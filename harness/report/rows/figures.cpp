@@ -89,7 +89,9 @@ reading recovery(saved r) {
 // asked.
 reading unserved_clients(saved r) {
   if (!r.run.is_closed_loop() || !r.stages.empty() || r.standby) return {};
-  return verdicts::has_shut_out_client(r) ? of(r.fairness.clients_without_grant) : reading{0};
+  const bool has_starved = has_finding(r.fairness.starvation, finding_type::client_starvation);
+  return has_starved || verdicts::has_shut_out_client(r) ? of(r.fairness.clients_without_grant)
+                                                         : reading{0};
 }
 
 // A server may break a deadlock before the checker sees its cycle.

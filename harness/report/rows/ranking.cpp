@@ -107,6 +107,21 @@ void merge_progress_and_errors(row& into, const std::vector<row>& repeats) {
   into.unexpected_errors = std::ranges::any_of(repeats, &row::unexpected_errors);
 }
 
+// The finding of one run would contradict the totals and medians beside it.
+void restate_findings(row& of_several) {
+  const auto violations = std::llround(of_several["violations"].value.value_or(0));
+  verdicts::ledger restated;
+  for (verdicts::obligation o : of_several.obligations.all()) {
+    const bool is_violation = o.of == verdicts::kind::exclusion && o.is == verdicts::state::refuted;
+    if (is_violation && violations > 1 && of_several["lost_updates"].value.value_or(0) == 0)
+      o.why = {"verdict_violations", {std::to_string(violations)}};
+    if (o.why.is(finding_type::few_grants) && o.why.values.size() == 1)
+      o.why = {"verdict_few_in_one_run", o.why.values};
+    restated.record(std::move(o));
+  }
+  of_several.obligations = std::move(restated);
+}
+
 // The figure by which rows are compared, and how good it is: the less, the better.
 const figure& ranked_by(const row& r) {
   if (r["recovery"].value) return known_figure("recovery");
@@ -158,6 +173,7 @@ row merged(std::vector<row> repeats) {
   for (const char* name : {"violations", "errors", "lost_updates", "oversold"}) {
     merge_figure(one, every_run, static_cast<std::size_t>(&known_figure(name) - figures().data()));
   }
+  restate_findings(one);
   one.only_stale_tokens = std::ranges::any_of(every_run, &row::only_stale_tokens) &&
                           std::ranges::all_of(every_run, [](const row& r) {
                             return r.only_stale_tokens || r["violations"].value.value_or(0) == 0;
@@ -187,6 +203,12 @@ bool refused_most(const row& r) {
 
 // Without an interval for each of the rows of a scenario there are no ranks.
 void rank_scenario(std::vector<row*> rows) {
+  // A bound has no rank. In a job that writes it is listed among the others, so it takes a place.
+  std::vector<row*> rivals = rows;
+  std::erase_if(rivals, [](const row* r) {
+    return !r->valid || goes_last(*r) || !r->interval_of(ranked_by(*r)) ||
+           (!r->writes() && r->may_be_better(ranked_by(*r)));
+  });
   std::erase_if(rows, [](const row* r) {
     return !r->valid || r->may_be_better(ranked_by(*r)) || goes_last(*r);
   });
@@ -199,7 +221,7 @@ void rank_scenario(std::vector<row*> rows) {
     return std::max(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
   };
   for (row* r : rows) {
-    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(rows, [&](const row* other) {
+    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(rivals, [&](const row* other) {
                 return std::pair(refused_most(*other), worst(other)) <
                        std::pair(refused_most(*r), best(r));
               }));
@@ -212,9 +234,14 @@ std::vector<row> ranked(std::vector<row> rows) {
   const auto group = [](const row& r) { return std::pair(r.scenario, r.sweep); };
   const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
-    return std::tuple(std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid,
-                      refused_most(r), !r.writes() && r.may_be_better(ranked_by(r)),
-                      r.valid ? slowness(r) : 0.0);
+    // At a fixed rate, success comes before latency, and p50 stands in for an unknown p99.
+    const bool by_waits = r.valid && r.at_rate && !r["recovery"].value;
+    const double success = by_waits && often_fails(r) ? *r["success_rate"].value : 1;
+    const bool has_value = r[ranked_by(r).name].value.has_value();
+    return std::tuple(
+        std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid, refused_most(r), -success,
+        has_value && !r.writes() && r.may_be_better(ranked_by(r)), r.valid ? slowness(r) : 0.0,
+        by_waits ? r[r.headline("p50")].value.value_or(HUGE_VAL) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

@@ -185,6 +185,11 @@ void row::add_obligations(const verdicts::ledger& of_run) {
     complete = valid = false;
 }
 
+bool often_fails(const row& r) {
+  constexpr double usual_success = 0.99;
+  return r["success_rate"].value.value_or(1) < usual_success;
+}
+
 bool has_refused_percentile(const row& r) {
   return std::ranges::any_of(figures(), [&r](const figure& f) {
     return (f.from == source::response || f.from == source::writes) && r[f.name].refused;

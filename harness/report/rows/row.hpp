@@ -152,6 +152,10 @@ struct row {
   std::string_view headline(std::string_view name) const { return headline_source(name, writes()); }
   // Its latencies cover only the other clients.
   bool has_unserved_clients() const { return (*this)["unserved_clients"].value > 0; }
+  // Every counted attempt succeeded, so the maximum is that of one outside the measurement.
+  bool has_uncounted_max() const {
+    return (*this)[headline("max")].censored && (*this)["success_rate"].value == 1;
+  }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;
@@ -165,6 +169,9 @@ struct row {
   // Records a run that is not in the medians. After an error, the row is no longer valid.
   void add_obligations(const verdicts::ledger& of_run);
 };
+
+// More than 1 % of its attempts failed.
+bool often_fails(const row& r);
 
 // Whether some percentile of the row falls among refused attempts.
 bool has_refused_percentile(const row& r);

@@ -77,7 +77,14 @@ void add_method(const comparison& c, sheet& to) {
   if (c.repeats > 1) {
     const char* const id =
         std::ranges::any_of(c.rows, has_fewer_runs) ? "table_medians_at_most" : "table_medians";
-    to.method.push_back(text_of({id, {std::to_string(c.repeats)}}, to.in));
+    std::string line = text_of({id, {std::to_string(c.repeats)}}, to.in);
+    if (c.repeats % 2 == 0) line = text_of({"table_upper_median", {line}}, to.in);
+    const auto has_total = [](const row& r) {
+      return r["violations"].value > 0 || r["lost_updates"].value > 0;
+    };
+    if (std::ranges::any_of(c.rows, has_total))
+      line += semicolon(to.in) + text_of({"table_totals", {}}, to.in);
+    to.method.push_back(line);
   }
   to.add_method(provenance_lines(provenance_of_rows(c.rows), to.in));
 }

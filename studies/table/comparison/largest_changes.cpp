@@ -57,7 +57,7 @@ sheet_section largest_changes(std::vector<labeled_change> all, language in) {
                      {"", translated("change", in)}}};
   for (const labeled_change& c : all) {
     table.rows.push_back({{c.label},
-                          {metric_heading(c.metric->name, in)},
+                          {span_heading(*c.metric, c.rows.either().writes(), in)},
                           {c.rows.a->cell(c.metric->name)},
                           {c.rows.b->cell(c.metric->name)},
                           change_cell(c.change, in)});

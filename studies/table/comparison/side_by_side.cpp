@@ -257,7 +257,7 @@ class two_tables {
   static std::string changed_metrics(const row_pair& p, change_kind kind, language in) {
     std::vector<std::string> heads;
     for (const figure& f : compared_metrics()) {
-      if (change_of(p, f).kind == kind) heads.push_back(translated(f.column.head, in));
+      if (change_of(p, f).kind == kind) heads.push_back(span_heading(f, p.either().writes(), in));
     }
     return joined(heads);
   }
@@ -273,6 +273,11 @@ class two_tables {
                                [&](const row_pair& p) { return has_news(p.a) || has_news(p.b); });
   }
 
+  std::string heading_of(const figure& f, const std::vector<row_pair>& pairs) const {
+    return span_heading(
+        f, std::ranges::all_of(pairs, [](const row_pair& p) { return p.either().writes(); }), in_);
+  }
+
   sheet_table changes_table(const std::string& scenario, const std::vector<row_pair>& pairs,
                             const sheet& to) const {
     sheet_table table{scenario, {{"", translated("lock", in_), false}}};
@@ -281,7 +286,7 @@ class two_tables {
     for (const figure& f : compared_metrics()) {
       if (!is_informative(f, pairs)) continue;
       for (const char* name : {"A", "B", "change"}) {
-        table.columns.push_back({translated(f.column.head, in_), translated(name, in_)});
+        table.columns.push_back({heading_of(f, pairs), translated(name, in_)});
       }
       for (std::size_t i = 0; i < pairs.size(); ++i) {
         table.rows[i].push_back(side_cell(*pairs[i].a, f, to));
@@ -313,7 +318,7 @@ class two_tables {
     }
     for (const figure& f : compared_metrics()) {
       if (!is_informative(f, its)) continue;
-      table.columns.push_back({"", translated(f.column.head, in_)});
+      table.columns.push_back({"", heading_of(f, its)});
       for (std::size_t i = 0; i < its.size(); ++i) {
         table.rows[i].push_back(side_cell(its[i].either(), f, to));
       }

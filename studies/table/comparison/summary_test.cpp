@@ -141,6 +141,20 @@ TEST(brief_table, names_no_certain_winner_after_one_close_run) {
               ContainsRegex("Highest TPS: [^\n]*, but other/lock may be faster"));
 }
 
+TEST(brief_table, doubts_the_winner_only_if_noise_could_explain_its_lead) {
+  std::vector rows{measured_row(), measured_row()};
+  rows[0]["tps"] = {600};
+  rows[1]["tps"] = {100};
+  rows[1].lock = "other/lock";
+  rows[1].bound = true;
+  for (const double gain : {1.05, 7.0}) {
+    rows[1].affected = {.from_quantile = 2, .tps_gain = gain};
+    const std::string text = one_screen(output_of_runs(rows, language::english, false));
+    EXPECT_EQ(text.find("Highest TPS: redis/lua, but other/lock") != std::string::npos, gain > 6)
+        << text;
+  }
+}
+
 TEST(brief_table, keeps_the_row_of_a_violation_in_every_layout) {
   for (const layout shape : every_layout) {
     comparison c = ten_locks(shape);

@@ -40,11 +40,20 @@ class sweep_layout {
  private:
   void add_metrics() {
     add_metric("tps", "TPS");
-    add_metric(tail_, "p99 latency");
+    if (to_.is_markdown) {
+      sheet_table& first = to_.tables.back();
+      first.columns.push_back({"", translated("safety", to_.in), false});
+      for (std::size_t i = 0; i < locks_.size(); ++i)
+        first.rows[i].push_back(found_.safety_cell(locks_[i]));
+    }
+    if (to_.is_markdown) add_metric(latency_metric(rows_, "p50"), "p50 latency");
+    const auto has_tail = [this](const row& r) { return r[tail_].value.has_value(); };
+    if (!to_.is_markdown || std::ranges::any_of(sweep_.rows, has_tail))
+      add_metric(tail_, "p99 latency");
     const auto has_failed_attempts = [](const row& r) {
       return r["success_rate"].value.value_or(1) < 1;
     };
-    if (std::ranges::any_of(sweep_.rows, has_failed_attempts))
+    if (to_.is_markdown || std::ranges::any_of(sweep_.rows, has_failed_attempts))
       add_metric("success_rate", "success rate");
     const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
     if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "recovery");

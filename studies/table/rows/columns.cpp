@@ -17,8 +17,9 @@
 namespace lockmark::report {
 namespace {
 
+constexpr std::string_view legend_of_span = "Percentiles are acquire latencies over all attempts.";
 constexpr std::string_view legend =
-    "Percentiles are acquire latencies over all attempts. \"> T\" means not granted within T, and "
+    "\"> T\" means not granted within T, and "
     "\"-\" means unknown or too few samples. \">=\" and \"<=\" mark results limited by the load "
     "generator. Hand-off is the median time from a release to the next client's grant. Fairness is "
     "Jain's index over short windows (1 is perfectly fair).";
@@ -76,10 +77,26 @@ std::string paused_holder_text(const std::vector<row>& rows, const row& of, lang
   return fmt::format("{} ({})", translated(found, in), promised);
 }
 
+// Swaps a headline latency of a job that only locks with that of a job that writes.
+const figure& other_span(const figure& f) {
+  for (const headline_metric& m : headline_metrics) {
+    if (f.name == m.of_lock) return known_figure(m.of_writes);
+    if (f.name == m.of_writes) return known_figure(m.of_lock);
+  }
+  return f;
+}
+
 class metrics_layout {
  public:
   metrics_layout(const std::vector<row>& rows, medium made_for, language in, bool wide)
-      : rows_(rows), made_for_(made_for), in_(in), wide_(wide), numbered_(in) {}
+      : rows_(rows),
+        made_for_(made_for),
+        in_(in),
+        wide_(wide),
+        all_write_(std::ranges::all_of(
+                       rows, [](const row& r) { return r.writes() || r.is_unmeasured(); }) &&
+                   std::ranges::any_of(rows, &row::writes)),
+        numbered_(in) {}
 
   sheet_section section() {
     sheet_table table{"", {}, add_columns()};
@@ -110,7 +127,7 @@ class metrics_layout {
                         [text = std::move(text)](const row& r) { return sheet_cell{text(r)}; }});
   }
 
-  void add_figure(const figure& f) {
+  void add_figure(const figure& f, const std::string& heading) {
     const bool is_terminal = made_for_ == medium::terminal;
     const bool has_range =
         is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
@@ -124,7 +141,7 @@ class metrics_layout {
                                                  : ""};
     };
     columns_.push_back({{.group = "",
-                         .name = metric_heading(f.name, in_),
+                         .name = heading,
                          .drop_order = !wide_ && f.column.keep < essential_keep ? f.column.keep : 0,
                          .may_factor = !wide_ && f.q == 0 && f.name != "tps"},
                         cell});
@@ -133,8 +150,13 @@ class metrics_layout {
   void add_figures(bool of_verdict) {
     for (const figure& f : figures()) {
       if (f.column.head.empty() || f.of_verdict != of_verdict) continue;
-      const auto is_known = [&f](const row& r) { return r[f.name].value.has_value(); };
-      if (!f.column.if_known || std::ranges::any_of(rows_, is_known)) add_figure(f);
+      const figure& shown = all_write_ ? other_span(f) : f;
+      const auto is_known = [&shown](const row& r) { return r[shown.name].value.has_value(); };
+      if (f.column.if_known && std::ranges::none_of(rows_, is_known)) continue;
+      // If only some rows write, each heading names its span.
+      const bool writes =
+          f.from == source::writes ? all_write_ : std::ranges::any_of(rows_, &row::writes);
+      add_figure(shown, span_heading(shown, writes, in_));
     }
   }
 
@@ -177,7 +199,16 @@ class metrics_layout {
   }
 
   std::vector<std::string> notes() const {
-    std::vector<std::string> all{translated(legend, in_)};
+    const std::string span = all_write_ ? text_of({"table_operation_columns", {}}, in_)
+                                        : translated(legend_of_span, in_);
+    std::vector<std::string> all{span + (in_ == language::chinese ? "" : " ") +
+                                 translated(legend, in_)};
+    std::vector<std::string> copies;
+    for (const row& r : rows_) {
+      if (!r.reimplements.empty()) copies.push_back(r.lock);
+    }
+    if (!copies.empty())
+      all.push_back(text_of({"table_reimplemented_rows", {joined(distinct(copies))}}, in_));
     if (const std::string databases = databases_of(rows_); !databases.empty())
       all.push_back(text_of({"table_writes_columns", {databases}}, in_));
     if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
@@ -226,6 +257,7 @@ class metrics_layout {
   medium made_for_;
   language in_;
   bool wide_;
+  bool all_write_;
   footnotes numbered_;
   std::vector<metric_column> columns_;
 };
@@ -302,6 +334,14 @@ std::vector<std::string_view> notable_costs(const std::vector<const row*>& rows)
   }
   if (!known("data_left").empty()) metrics.emplace_back("data_left");
   return metrics;
+}
+
+std::string span_heading(const figure& f, bool writes, language in) {
+  if (writes && f.from == source::response)
+    return text_of({"table_acquire", {std::string(f.name)}}, in);
+  const auto* const shown =
+      std::ranges::find(headline_metrics, f.name, &headline_metric::of_writes);
+  return metric_heading(writes && shown != headline_metrics.end() ? shown->name : f.name, in);
 }
 
 std::string metric_heading(std::string_view metric, language in) {

@@ -10,6 +10,8 @@ namespace lockmark::report {
 
 // REQUIRES: the name of a metric that has a column.
 std::string metric_heading(std::string_view metric, language in);
+// For a job that writes, "p99" is that of the whole operation, and the lock's is "acquire p99".
+std::string span_heading(const figure& f, bool writes, language in);
 
 // The costs to the server that are large in some row, or differ widely between the rows.
 std::vector<std::string_view> notable_costs(const std::vector<const row*>& rows);

@@ -89,6 +89,14 @@ row_refs level_with(const row* best, row_refs rows, const figure& f) {
   return rows;
 }
 
+// The value is a bound, and a quiet host could have made it as good as the leader's.
+bool may_overtake(const row* r, const row* leader, const figure& f) {
+  const double ratio = coordinate(r, f.name).value_or(1) / coordinate(leader, f.name).value_or(1);
+  const bool is_open = !r->is_bound(f) || leader->may_be_better(f) || f.from == source::writes ||
+                       has_finding(r->reasons, finding_type::low_peak);
+  return r->may_be_better(f) && (is_open || std::max(ratio, 1 / ratio) <= r->affected.gain(f));
+}
+
 // A row that the measurement cannot place behind the leader, or null. That is the second row if two
 // of these apply: it is close, it is a bound, there was only one run. Otherwise it is any bound
 // behind an exact leader.
@@ -98,10 +106,12 @@ const row* unresolved_rival(const row_refs& sorted, const figure& f) {
   const double ratio =
       coordinate(sorted[0], f.name).value_or(1) / coordinate(sorted[1], f.name).value_or(1);
   const bool is_close = std::max(ratio, 1 / ratio) < close_ratio;
-  const std::array doubts{is_close, sorted[1]->may_be_better(f), !sorted[0]->interval_of(f)};
+  const std::array doubts{
+      is_close, may_overtake(sorted[1], sorted[0], f) || (is_close && sorted[1]->may_be_better(f)),
+      !sorted[0]->interval_of(f)};
   if (std::ranges::count(doubts, true) >= 2) return sorted[1];
   const auto found =
-      std::ranges::find_if(sorted, [&f](const row* r) { return r->may_be_better(f); });
+      std::ranges::find_if(sorted, [&](const row* r) { return may_overtake(r, sorted[0], f); });
   return found == sorted.begin() || found == sorted.end() ? nullptr : *found;
 }
 
@@ -142,11 +152,6 @@ std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
     groups[place->second].push_back(&r);
   }
   return groups;
-}
-
-bool often_fails(const row& r) {
-  constexpr double usual_success = 0.99;
-  return r["success_rate"].value.value_or(1) < usual_success;
 }
 
 bool lacks_runs(const row& r) {
@@ -385,7 +390,7 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
   // A bound does not show that its lock is slower.
   row_refs bounds(sorted.begin() + 1, sorted.end());
   std::erase_if(bounds, [&](const row* r) {
-    return !r->may_be_better(f) || std::ranges::count(level, r) > 0;
+    return !may_overtake(r, &best, f) || std::ranges::count(level, r) > 0;
   });
   return bounds.empty() ? text : text_of({"table_may_be_faster", {text, names(bounds)}}, in_);
 }

@@ -48,8 +48,6 @@ std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
 
 // The row has results, but its later runs could not be made.
 bool lacks_runs(const row& r);
-// So many attempts failed that its speed would mislead without its success rate.
-bool often_fails(const row& r);
 
 class findings {
  public:

@@ -61,6 +61,7 @@ constexpr std::array phrases{
     phrase{"peak TPS", "峰值 TPS"},
     phrase{"success rate", "获取成功率"},
     phrase{"samples", "样本数"},
+    phrase{"p50 latency", "p50 延迟"},
     phrase{"p99 latency", "p99 延迟"},
     phrase{"commands per grant", "每次授予的命令数"},
     phrase{"server-side commands per grant", "每次授予的服务器命令数"},
@@ -111,12 +112,12 @@ constexpr std::array phrases{
     phrase{"transaction", "事务"},
     phrase{"\"-\" means that the lock was not run in that cluster mode.",
            "“-”表示该锁未在此集群模式下运行。"},
-    phrase{"Percentiles are acquire latencies over all attempts. \"> T\" means not granted "
+    phrase{"Percentiles are acquire latencies over all attempts.", "百分位数是全部尝试的获取延迟。"},
+ phrase{"\"> T\" means not granted "
            "within T, and \"-\" means unknown or too few samples. \">=\" and \"<=\" mark "
            "results limited by the load generator. Hand-off is the median time from a release "
            "to the next client's grant. Fairness is Jain's index over short windows (1 is "
            "perfectly fair).",
-           "百分位数是全部尝试的获取延迟。"
            "“> T”表示在 T 内未获得锁，“-”表示未知或样本太少。"
            "“>=”和“<=”表示结果受压测程序限制。"
            "交接是从释放到另一客户端获得锁的时间中位数。"

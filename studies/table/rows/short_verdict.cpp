@@ -104,7 +104,11 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
   if (to.verdict.exit_status() != 0) {
     reason = caveats.at(0);
     caveats.erase(caveats.begin());
-    if (to.made_for == medium::markdown) caveats.push_back(sentence_of(if_passed, to.in));
+    const auto is_intact = [](const row_refs& lock) {
+      return std::ranges::none_of(lock, &row::failed);
+    };
+    if (to.made_for == medium::markdown && std::ranges::any_of(rows_by_lock(rows), is_intact))
+      caveats.push_back(sentence_of(if_passed, to.in));
   }
   if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {
     caveats.push_back(bounds_caveat(rows, to));

@@ -30,8 +30,8 @@ constexpr std::array main_metrics{main_metric{"tps"},         main_metric{"succe
                                   main_metric{"p50", 4},      main_metric{"p99", 6},
                                   main_metric{"fairness", 3}, main_metric{"recovery"}};
 
-constexpr std::array write_metrics{main_metric{"tps"},     main_metric{"success_rate", 2},
-                                   main_metric{"p50", 1},  main_metric{"p99"},
+constexpr std::array write_metrics{main_metric{"tps"},     main_metric{"success_rate", 3},
+                                   main_metric{"p50", 2},  main_metric{"p99"},
                                    main_metric{"retries"}, main_metric{"recovery"},
                                    main_metric{"oversold"}};
 
@@ -58,7 +58,9 @@ void add_fastest(const findings& found, const row_refs& rows, bool names_scenari
     found.add_winner(rows, "recovery", subject("table_recovery"), to);
   } else if (std::ranges::any_of(rows, &row::at_rate)) {
     found.add_failures(rows, names_scenario ? scenario_text(*rows.front(), to.in) : "", to);
-    found.add_best(rows, latency_metric(rows, "p99"), subject("table_wait"), to);
+    const bool has_tail = has_metric(rows, latency_metric(rows, "p99"));
+    found.add_best(rows, latency_metric(rows, has_tail ? "p99" : "p50"),
+                   subject(has_tail ? "table_wait" : "table_median"), to);
   } else {
     found.add_best(rows, "tps", subject("table_throughput"), to);
     if (!names_scenario)
@@ -80,7 +82,8 @@ message held_count(const std::vector<row>& rows) {
     return lock_state_of(joint_verdict(lock).obligations()) == verdicts::lock_state::held;
   });
   const std::string all = with_separators(locks.size());
-  if (held == 0) return {"short_none_held", {}};
+  if (held == 0)
+    return {std::ranges::any_of(rows, &row::failed) ? "short_no_lock_held" : "short_none_held", {}};
   if (held < std::ssize(locks)) return {"short_some_held", {std::to_string(held), all}};
   if (held == 1) return {"short_one_held", {}};
   return held == 2 ? message{"short_both_held", {}} : message{"short_all_held", {all}};
@@ -188,9 +191,13 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
       return (*r)[r->headline(metric.name)].value.has_value();
     };
     if (std::ranges::none_of(rows, has_it)) continue;
-    add_column(
-        {.group = "", .name = metric_heading(metric.name, to.in), .drop_order = metric.drop_order},
-        [&](const row* r) { return found.metric_cell(r, r->headline(metric.name)); });
+    // A p99 that most rows lack is the first column to go.
+    const bool is_sparse =
+        metric.name == "p99" && 2 * std::ranges::count_if(rows, has_it) < std::ssize(rows);
+    add_column({.group = "",
+                .name = metric_heading(metric.name, to.in),
+                .drop_order = is_sparse ? 1 : metric.drop_order},
+               [&](const row* r) { return found.metric_cell(r, r->headline(metric.name)); });
   }
   add_column({"", translated(joins_losses ? "lost updates" : "safety", to.in), false},
              [&](const row* r) {

@@ -399,6 +399,40 @@ TEST(ranking, tells_rows_apart_by_their_intervals) {
   EXPECT_FALSE(ranked({measured_row(), measured_row()})[0].rank.has_value());
 }
 
+TEST(ranking, at_a_fixed_rate_is_by_success_and_then_by_latency) {
+  std::vector<row> rows(4, measured_row());
+  const std::array success{0.77, 1.0, 0.98, 1.0};
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    rows[i].run = std::to_string(i);
+    rows[i].at_rate = true;
+    rows[i]["success_rate"] = {success.at(i)};
+    rows[i]["p99"] = {};
+    rows[i]["p50"] = {1e6 * static_cast<double>(i == 1 ? 9 : i + 1)};
+  }
+  EXPECT_THAT(distinct(ranked(rows), &row::run), ElementsAre("3", "1", "2", "0"));
+}
+
+TEST(repeats, give_the_violations_of_all_runs_in_their_verdict) {
+  row violated = measured_row();
+  violated["violations"] = {32};
+  violated.obligations.refute(verdicts::kind::exclusion, {"verdict_violations", {"32"}});
+  EXPECT_EQ(merged({violated, violated}).verdict().headline(), "NOT HELD: 64 violations");
+}
+
+TEST(table, names_the_span_of_each_latency_if_the_job_writes) {
+  row writing = measured_row();
+  writing.write_mode = "locked";
+  writing.reimplements = "Redisson";
+  writing["operation_p50"] = {26e6};
+  EXPECT_THAT(
+      table_markdown({writing}),
+      AllOf(HasSubstr("| samples | p50 | p99 | acquire p99.9 |"),
+            HasSubstr("| 20,000 | 26.0 ms | - |"), HasSubstr("| acquire p50 | acquire p99 |"),
+            HasSubstr("reimplementations, not the original libraries: redis/lua")));
+  EXPECT_THAT(table_markdown({writing, measured_row()}),
+              AllOf(HasSubstr("| samples | acquire p50 |"), HasSubstr("| operation p50 |")));
+}
+
 // The intervals of the speed are given up before the fairness, and no longer spoken of.
 TEST(ranking, on_a_narrow_terminal_stands_for_the_intervals) {
   std::vector<row> rows = ranked({repeated(18000, 19000, 19100), repeated(16000, 17000, 18100)});
