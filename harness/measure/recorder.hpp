@@ -151,10 +151,13 @@ struct interval {
     return counts[counter::granted] -
            std::min(counts[counter::granted], writes.endings.unsuccessful());
   }
+  bool has_writes() const {
+    return writes.operation || writes.endings.successful() + writes.endings.unsuccessful() > 0;
+  }
   stats::quantile_ns latency_at(double q) const {
     const stats::attempts responses = all_attempts(series::response);
     const auto failed_writes = static_cast<std::int64_t>(writes.endings.unsuccessful());
-    if (!writes.operation && failed_writes == 0) return responses.at_quantile(q);
+    if (!has_writes()) return responses.at_quantile(q);
     stats::failed_times failed_times = writes.failed;
     failed_times.merge(failed_response.times);
     const stats::histogram none;

@@ -71,10 +71,11 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
   add_quantile("response_max_ns", series::response, 1);
   add_quantile("service_p50_ns", series::service, 0.5);
   add_quantile("service_p99_ns", series::service, 0.99);
-  if (i.writes.operation || i.writes.endings.unsuccessful() > 0) {
+  if (i.has_writes()) {
     line["committed"] = i.writes.endings[write_ending::committed];
-    line["operation_p50_ns"] = time_ns(i.latency_at(0.5));
-    line["operation_p99_ns"] = time_ns(i.latency_at(0.99));
+    for (const auto& [name, q] : {std::pair("operation_p50_ns", 0.5), {"operation_p99_ns", 0.99}}) {
+      line[name] = i.latency_at(q).value_ns > 0 ? time_ns(i.latency_at(q)) : json();
+    }
   }
   const auto add_lag = [&](const char* name, series s) {
     line[name] = i[s].empty() ? json() : json(i[s].value_at_quantile(0.99));

@@ -57,6 +57,7 @@ struct timeline_point {
   std::uint64_t successful = 0;
   stats::quantile_ns latency_p50{};
   stats::quantile_ns latency_p99{};
+  std::optional<std::uint64_t> committed{};  // set if the job writes
 };
 
 // A deliberate or accidental event of the run: a stretch of its timeline.

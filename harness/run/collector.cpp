@@ -143,6 +143,7 @@ void collector::add_point(const interval& whole, double at_s) {
   p.response_p50 = responses.at_quantile(0.5);
   p.response_p99 = responses.at_quantile(0.99);
   p.successful = whole.successful();
+  if (whole.has_writes()) p.committed = whole.writes.endings[write_ending::committed];
   p.latency_p50 = whole.latency_at(0.5);
   p.latency_p99 = whole.latency_at(0.99);
   p.timer_lag_p99_ns = whole[series::timer_lag].value_at_quantile(0.99);

@@ -206,6 +206,7 @@ void watch::show_progress(phase now, double elapsed_s, double fraction) {
     p.has_point = true;
     p.success_rate = static_cast<double>(last->successful) /
                      static_cast<double>(last->granted + last->not_granted);
+    if (last->committed) p.tps = static_cast<double>(*last->committed) / last->length_s;
     p.response_p50 = last->latency_p50;
     p.response_p99 = last->latency_p99;
   }

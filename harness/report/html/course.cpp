@@ -16,9 +16,9 @@ struct saved_interval {
   stored::number at_s;
   double length_s = 0;
   std::uint64_t scheduled = 0;
-  std::uint64_t committed = 0;
+  std::optional<std::uint64_t> committed;  // set if the job writes
   stored::time_value response_p50_ns, response_p99_ns;
-  stored::time operation_p50_ns, operation_p99_ns;
+  stored::time_value operation_p50_ns, operation_p99_ns;
   LOCKMARK_FIELDS(at_s, length_s, scheduled, committed, response_p50_ns, response_p99_ns,
                   operation_p50_ns, operation_p99_ns)
 };
@@ -29,9 +29,11 @@ std::optional<stretch> parse(const std::string& line) try {
   const auto counts = stored::decode<stored::counts_section>(content);
   if (!saved.at_s) return std::nullopt;
   stretch s{*saved.at_s, saved.length_s, counts.attempts, counts.dropped, saved.scheduled};
-  s.p50_ns = static_cast<double>(saved.operation_p50_ns.value_or(saved.response_p50_ns).ns);
-  s.p99_ns = static_cast<double>(saved.operation_p99_ns.value_or(saved.response_p99_ns).ns);
-  s.committed = saved.committed;
+  s.p50_ns =
+      static_cast<double>((saved.committed ? saved.operation_p50_ns : saved.response_p50_ns).ns);
+  s.p99_ns =
+      static_cast<double>((saved.committed ? saved.operation_p99_ns : saved.response_p99_ns).ns);
+  s.committed = saved.committed.value_or(0);
   for (std::size_t e = 0; e < endings.size(); ++e) s.ended[e] = counts.*endings[e].count;
   return s;
 } catch (const json::exception&) {
