@@ -117,7 +117,8 @@ class Case(unittest.TestCase):
         rows, index = read(folder / "table.json"), read(folder / "table_runs.json")
         self.assertGreater(agreement.check_table(view, rows, index), 5 * len(rows))
         trials = {trial["run"] for row in rows for trial in row.get("peak_search", [])}
-        agreement.check_runs(view, {name: run for name, run in self.runs(out).items() if name not in trials})
+        runs = {name: run for name, run in self.runs(out).items() if name not in trials}
+        agreement.check_runs(view, runs)
 
     def check_rules(self):
         groups = self.prometheus.api("rules")["groups"]
@@ -249,6 +250,12 @@ class Quick(Case):
         hold = run["durations"]["hold"]["p50_ns"] / 1e9
         shown = self.view("live")["Hold and release"].named()["hold p50"].value
         self.assertAlmostEqual(shown, hold, delta=hold / 10)
+
+    def test_an_unknown_p99_of_operations_is_not_replaced_by_that_of_the_lock(self):
+        self.monitor("scrape")
+        self.lockmark("table stock --locks mysql/for_update --set resource.stock=20 --repeats 1",
+                      "table")
+        self.check_table(self.view("comparison"), "table")
 
     def test_guarded_writes_have_the_numbers_of_the_table(self):
         self.monitor("scrape")

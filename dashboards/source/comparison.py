@@ -27,8 +27,8 @@ def figure(name: str) -> str:
 
 def headline(name: str) -> str:
     """Older releases export no headline metrics."""
-    exact = of_row("lockmark_row_headline", f'figure="{name}"')
-    return f"(({exact}) or ({figure(name)}))"
+    exact, any_metric = (of_row("lockmark_row_headline", f'figure="{n}"') for n in (name, "tps"))
+    return f"(({exact}) or (({figure(name)}) unless ({any_metric})))"
 
 
 def verdict() -> stat.Panel:
@@ -60,7 +60,7 @@ def scenario() -> table.Panel:
         "or had too few samples. " + SPAN, ["row"], [
             Column("grade", styles.GRADE, GRADES),
             *(Column(title, style, headline(name), has_bar=name == "tps")
-              for title, style, name in [*HEADLINE, *WRITES]),
+              for title, style, name in [*HEADLINE, WRITES[0]]),
             Column("verdict", styles.VERDICT, VERDICTS),
             Column("validity", styles.VALIDITY, of_row("lockmark_row_validity"))],
         sort_by=["-grade", "success rate", "-TPS"],
@@ -76,6 +76,7 @@ def details() -> table.Panel:
             Column("hand-off p50", styles.SECONDS, figure("handoff_p50")),
             *(Column(name.replace("_", " "), styles.RATIO, figure(name))
               for name in ("fairness", "commands", "server_commands", "round_trips")),
+            Column("oversold", styles.VIOLATIONS, figure("oversold")),
             Column("unserved clients", styles.VIOLATIONS, figure("unserved_clients")),
             Column("runs", styles.COUNT, of_row("lockmark_row_runs")),
             Column("command's grade", styles.GRADE, command_grade(VERDICTS))],

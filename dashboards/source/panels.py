@@ -47,7 +47,7 @@ class Column:
             bar = options.TableBarGaugeCellOptions(
                 mode=options.BarGaugeDisplayMode.BASIC,
                 value_display_mode=options.BarGaugeValueMode.COLOR)
-            values = {"custom.cellOptions": bar, "custom.minWidth": 280, "min": 0,
+            values = {"custom.cellOptions": bar, "custom.minWidth": 170, "min": 0,
                       "fieldMinMax": True}
         return [*self.style.properties(), *properties(values)]
 

@@ -88,7 +88,9 @@ def finished_runs(*matchers: str) -> table.Panel:
     def figure(name: str) -> str:
         """Older releases export no headline metrics."""
         matcher = f'figure="{name}"'
-        return f"({of_run('headline', matcher)} or {of_run('figure', matcher)})"
+        any_metric = of_run("headline", 'figure="tps"')
+        older = f"({of_run('figure', matcher)}) unless ({any_metric})"
+        return f"({of_run('headline', matcher)} or ({older}))"
 
     figures = [*HEADLINE, ("longest gap", styles.GAP, "longest_gap")]
     return listing(
