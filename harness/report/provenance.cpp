@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <set>
+
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 
@@ -52,9 +54,19 @@ provenance provenance_of_run(const stored::run_record& run) {
   const std::string topology = known_text(run.run.topology);
   provenance p =
       provenance_of_section(run.provenance, topology.substr(0, topology.find_first_of("-?")));
+  // The rows of a job that writes may be on a server of their own.
+  const std::string database =
+      server_versions(run.writes.server, run.writes.target.substr(0, run.writes.target.find(':')));
+  if (p.server_version.find(database) == std::string::npos)
+    p.server_version += (p.server_version.empty() ? "" : ", ") + database;
   p.started_utc = run.run.started_utc;
   p.relayed = std::ranges::any_of(run.hosts, &stored::run_record::load_host::relayed);
   return p;
+}
+
+std::string reimplementation_note(const stored::run_record& run) {
+  const std::string& library = run.run.reimplements;
+  return library.empty() ? "" : text_of({"lock_reimplemented", {run.run.lock, library}});
 }
 
 provenance combined(const std::vector<provenance>& all) {
@@ -64,10 +76,15 @@ provenance combined(const std::vector<provenance>& all) {
     std::ranges::sort(found);
     return found;
   };
+  std::set<std::string> servers;
+  for (const std::string& list : values(&provenance::server_version)) {
+    for (const std::string_view one : split(list, ','))
+      servers.emplace(one.substr(one.starts_with(' ') ? 1 : 0));
+  }
   const std::vector<std::string> dates = values(&provenance::started_utc);
   return {dates.empty() ? "" : dates.front(),
           joined(values(&provenance::cpu)),
-          joined(values(&provenance::server_version)),
+          joined(servers),
           joined(values(&provenance::client_version)),
           joined(values(&provenance::lockmark_version)),
           std::ranges::any_of(all, &provenance::relayed)};

@@ -30,6 +30,9 @@ provenance provenance_of_run(const stored::run_record& run);
 provenance provenance_of_section(const stored::provenance_section& section,
                                  const std::string& default_product = "");
 
+// Empty unless the run's lock imitates a library.
+std::string reimplementation_note(const stored::run_record& run);
+
 // The earliest date, and lists of the different CPUs and versions.
 provenance combined(const std::vector<provenance>& all);
 

@@ -85,7 +85,7 @@ std::string rendered(const report::output& result, std::string_view format, bool
 
 std::string page_format(const std::string& asked) {
   if (!asked.empty()) return asked;
-  return isatty(STDOUT_FILENO) == 1 ? "text" : "md";
+  return is_brief(stdout, false) ? "text" : "md";
 }
 
 std::size_t width_of(std::FILE* stream) {

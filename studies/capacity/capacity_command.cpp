@@ -60,6 +60,8 @@ void note_runs(const std::vector<report::recorded_run>& made, capacity::findings
                                     joined(texts_of(changes), {}, "; ")));
     }
   }
+  if (!made.empty() && !made.back().run.reimplements.empty())
+    f.notes.push_back(report::reimplementation_note(made.back()) + ".");
   if (!made.empty() && report::provenance_of_run(made.back()).relayed) {
     f.notes.push_back(text_of(message("origin_relayed", {})));
   }

@@ -106,6 +106,7 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
     fresh.name = name_with_options(lock);
     fresh.client_file = lock.client_file;
     fresh.is_external = lock.is_external();
+    fresh.is_reimplemented = !runs[i].run.reimplements.empty();
     fresh.topology = runs[i].run.topology;
     auto cell = std::ranges::find_if(cells, [&fresh](const fault_cell& c) {
       return c.scenario == fresh.scenario && c.name == fresh.name && c.topology == fresh.topology;

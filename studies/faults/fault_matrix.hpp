@@ -23,6 +23,7 @@ struct fault_cell {
   std::string name;  // the same for people, with the name of an external client
   std::string client_file;
   bool is_external = false;
+  bool is_reimplemented = false;
   std::string topology;
   provenance origin;
   std::uint64_t runs = 0;

@@ -178,6 +178,14 @@ void add_fault_answer(const std::vector<fault_cell>& cells, sheet& to) {
   }
   if (cells.size() > 1) to.conclusion.add({tally_text(groups)});
   add_unfinished_work(to.verdict, to.conclusion);
+  std::vector<std::string> copies;
+  for (const fault_cell& c : cells) {
+    if (c.is_reimplemented) copies.push_back(c.lock.substr(0, c.lock.find(' ')));
+  }
+  if (copies.empty()) return;
+  to.conclusion.add({"Reimplemented, without the library's own retries after a fault: " +
+                         joined(distinct(copies)) + ".",
+                     text_role::note});
 }
 
 void add_worst_timeline(const std::vector<fault_cell>& cells, sheet& to) {

@@ -94,7 +94,8 @@ class Quick(Case):
             self.assertIn(str(p50), [c["latency_p50_ns"] for c in columns if c["lock"] == lock])
             self.assertIn(str(p50), [p.get("value") for p in junit.iter("property")
                                      if p.get("name") == "latency_p50_ns"])
-            (cell,) = (line["p50"] for line in table if line["lock"].replace("\\", "").startswith(lock))
+            (cell,) = (line["p50"] for line in table
+                       if line["lock"].replace("\\", "").startswith(lock))
             alone = self.call("report", "--brief", f"out/{row['run']}").stdout
             page = self.call("report", "--format", "html", f"out/{row['run']}").stdout
             for shown in (cell, re.search(r"latency +p50 .*", alone)[0],
@@ -134,6 +135,20 @@ class Quick(Case):
         p50 = json.loads(file.read_text())["writes"]["operation"]["of_grants"]["p50_ns"]
         shown = re.search(r"grants only +p50 .*", done.stdout)[0]
         self.assertAlmostEqual(nanoseconds(shown), p50, delta=p50 / 100)
+
+    def test_the_timeline_has_no_latency_once_the_stock_is_sold_out(self):
+        self.call("run", "stock", "--on", self.mysql.url, "--lock", "mysql/for_update", "--set",
+                  "resource.stock=5", "--duration", "3s", "--out", "out")
+        (file,) = self.path.glob("out/*/timeline.jsonl")
+        lines = [json.loads(line) for line in file.read_text().splitlines()]
+        last = [line for line in lines if line["granted"] > 0][-1]
+        self.assertEqual((last["committed"], last["operation_p50_ns"]), (0, None))
+
+    def test_the_short_form_of_faults_names_a_reimplementation(self):
+        done = self.call("faults", "holder_killed", "--locks", "redis/redisson", "--repeats", "1",
+                         "--brief", "--out", "out")
+        self.assertNotIn("| ---", done.stdout)
+        self.assertIn("own retries after a fault: redis/redisson", " ".join(done.stdout.split()))
 
     def test_a_run_says_that_its_lock_is_a_reimplementation(self):
         sentence = "reimplementation of Redisson, without its own retries after a fault"

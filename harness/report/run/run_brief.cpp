@@ -65,7 +65,9 @@ std::string latency_text(const row& r) {
     const std::string_view metric = r.headline(name);
     if (r[metric].value) parts.push_back(fmt::format("{} {}", name, r.cell(metric)));
   }
-  return parts.empty() ? "-" : joined(parts, {}, "   ");
+  return parts.empty()
+             ? "-"
+             : joined(parts, {}, "   ") + (r.has_uncounted_max() ? " (outside the window)" : "");
 }
 
 // The server's counts stand in for requests that were not recorded.

@@ -235,6 +235,7 @@ json data_of(const recorded_run& run, const row& r) {
   data["cause"] = fault_at_violation(run);
   data["success"] = success_text(run, r);
   data["grants_text"] = needs_grants_text(r) ? json(grants_text(r, "  ")) : json();
+  data["has_uncounted_max"] = r.has_uncounted_max();
   data["rate"] = rate_text_of(run, r);
   data["bound"] = r.bound;
   data["bound_from"] = r.affected.from_quantile;

@@ -7,6 +7,7 @@
 #include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/report/provenance.hpp"
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
@@ -232,6 +233,9 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
     return true;
   }
   if (!side.identity) side.identity = identity_of(run, side);
+  if (const std::string copy = report::reimplementation_note(run);
+      !copy.empty() && std::ranges::count(notes_, copy) == 0)
+    notes_.push_back(copy);
   // Repeating a run must not hide a violation.
   const bool is_candidate = &side == &candidate_;
   if (outcome_.started_utc.empty()) {

@@ -52,7 +52,8 @@ std::string unresolved_text(const outcome& o) {
   std::vector<std::string> sizes;
   for (const finding& f : o.found.metrics) {
     const assessment& a = f.shown;
-    const double worsening = std::max(a.blind_spot, a.most);
+    // A pooled metric has no detectable size.
+    const double worsening = f.of.is_pooled() ? a.most : std::max(a.blind_spot, a.most);
     if (f.of.exact || a.most - a.least <= f.of.tolerated || worsening <= f.of.tolerated) continue;
     const double percent = 100 * std::abs(change_of(f.of, worsening));
     const std::string size = std::isfinite(worsening) && f.is_change_known
@@ -60,7 +61,11 @@ std::string unresolved_text(const outcome& o) {
                                  : "any size";
     sizes.push_back(size + " in " + label_of(f.of.name));
   }
-  return sizes.empty() ? "" : "A slowdown could have been missed: " + joined(sizes) + ".";
+  if (sizes.empty()) return "";
+  const bool has_tail = std::ranges::any_of(
+      o.found.metrics, [](const finding& f) { return f.of.name.ends_with("_p99"); });
+  return "A slowdown could have been missed: " + joined(sizes) +
+         (has_tail ? "." : ". No p99 was compared.");
 }
 
 std::string missed_text(const outcome& o) {
