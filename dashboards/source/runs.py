@@ -88,6 +88,8 @@ def finished_runs(*matchers: str) -> table.Panel:
     def figure(name: str) -> str:
         """Older releases export no headline metrics."""
         matcher = f'figure="{name}"'
+        if name == "longest_gap":
+            return of_run("figure", matcher)
         any_metric = of_run("headline", 'figure="tps"')
         older = f"({of_run('figure', matcher)}) unless ({any_metric})"
         return f"({of_run('headline', matcher)} or ({older}))"

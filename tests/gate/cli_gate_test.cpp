@@ -110,8 +110,8 @@ TEST_F(gate_command, passes_a_server_against_itself) {
       gate(short_runs(servers.target()) + words{"--candidate", "lease=20s", "--set", "rtt=100ms",
                                                 "--metrics", "acquire_p50,success_rate"});
   EXPECT_EQ(e.status, 0) << e.out << e.err;
-  EXPECT_THAT(e.out, StartsWith("gate uncontended: PASS\n"
-                                "  - note: mutual exclusion was not tested"));
+  EXPECT_THAT(e.out, StartsWith("gate uncontended: PASS\n"));
+  EXPECT_THAT(e.out, testing::HasSubstr("  - note: mutual exclusion was not tested"));
 }
 
 // Behind proxies on both sides; the candidate's delay every byte.

@@ -14,6 +14,10 @@ NOTE = "*This summary was truncated. The job log has the full text.*\n"
 FORBIDDEN = "gh: Resource not accessible by integration (HTTP 403)"
 
 FAKE_LOCKMARK = r"""#!/usr/bin/env bash
+if [ "$1 $2" = "report --brief" ]; then
+  echo "${FAKE_BRIEF:-}"
+  exit "${FAKE_STATUS:-0}"
+fi
 printf '%s\n' "$@" >"$FAKES/arguments"
 while [ "$1" != --out ]; do shift; done
 session=$(mktemp -d "$2/gate-XXXXXX")
@@ -116,6 +120,10 @@ class Action(unittest.TestCase):
         self.job(arguments=f"  contended \n\n{side}\n")
         passed = (self.fakes / "arguments").read_text().splitlines()
         self.assertEqual(passed[:4], ["gate", "contended", side, "--format"])
+
+    def test_the_log_has_the_short_form_and_the_comment_the_long_one(self):
+        self.job("long\n", FAKE_BRIEF="short")
+        self.assertEqual((self.gate_log, self.results()), ("short\n", ["long"]))
 
     def test_rerun_updates_its_comment(self):
         self.set_comments([{"user": "alice", "body": "hello"}] * 150)

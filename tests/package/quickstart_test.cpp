@@ -110,7 +110,7 @@ class quickstart : public testing::Test {
   std::string path_ = bin_.string() + ":/usr/bin:/bin";
 };
 
-constexpr const char* measures = "lockmark table --quick --out runs/quickstart\n";
+constexpr const char* measures = "lockmark table --quick --brief --out runs/quickstart\n";
 
 TEST_F(quickstart, builds_where_nothing_is_installed) {
   const ended e = start();

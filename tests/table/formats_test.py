@@ -21,7 +21,8 @@ UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "%": 0.01, "": 1}
 
 def terminal_rows(text):
     return [re.split(r" {2,}", line) for line in text.splitlines()
-            if re.match(r"(memory|redis|etcd)\S*( [PD]+)?( \[[\d,]+\])?  ", line)]
+            if re.match(r"(memory|redis|etcd)\S*( [PD]+)?( \(\d+ unserved\))?( \[[\d,]+\])?  ",
+                        line)]
 
 
 def markdown_rows(text):
@@ -59,7 +60,12 @@ class SameNumbers(TableTest):
                           *arguments)
         host_noise.assert_passed_or_noisy(done, self.directory)
         shown = terminal_rows(done.stdout)
-        self.assertEqual(without_blanks(markdown_rows(self.read("table.md"))), shown)
+        # A review has the safety class in words, and more metrics of a sweep.
+        review = re.sub(r"(?s)\*\*p50 latency.*?(?=\*\*p99)", "", self.read("table.md"))
+        review = review.replace("safe if the resource checks its token", "lease+token")
+        for cells, in_review in zip(shown, without_blanks(markdown_rows(review)), strict=False):
+            self.assertEqual(in_review[:len(cells)], cells)
+        self.assertGreaterEqual(len(markdown_rows(review)), len(shown))
         self.assertEqual(without_blanks(html_rows(self.read("report.html"))), shown)
         rows = list(csv.DictReader(self.read("table.csv").splitlines()))
         for row, other in zip(rows, json.loads(self.read("table.json")), strict=True):
