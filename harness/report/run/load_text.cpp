@@ -133,7 +133,7 @@ std::string operation_parts(const stored::run_record& run) {
   if (w.write_p50_ns) text += ", write p50 " + time_text(w.write_p50_ns);
   if (w.pool_wait_mean_ns && w.pool_wait_mean_ns->ns > 0)
     text += ", " + time_text(w.pool_wait_mean_ns) + " on average for a database connection";
-  if (w.retries_per_attempt > 0)
+  if (w.retries_per_attempt && *w.retries_per_attempt > 0)
     text += fmt::format(", {:.2f} retries each", *w.retries_per_attempt);
   return text;
 }

@@ -18,7 +18,7 @@ TEST(wait_sentence, names_the_slowest_attempts_only_if_they_waited_for_something
 
 TEST(wait_data, is_empty_for_a_run_of_an_older_format) {
   for (const json& value : wait_data(stored::load_run(json::object())))
-    EXPECT_TRUE(value.empty() || value == "") << value;
+    EXPECT_TRUE(value.empty() || value.dump() == R"("")") << value;
 }
 
 TEST(wait_data, lists_the_most_frequent_commands_first) {

@@ -190,8 +190,8 @@ void add_curves(const study_list& studies, bool of_server, report::sheet& to) {
       latency_chart(fmt::format("{} latency by request rate{}", percentile, of), studies.front());
   bool has_points = false;
   for (const saved_study& study : studies) {
-    const saved_search search =
-        of_server ? study.server_search.value_or(saved_search{}) : saved_search{study};
+    const saved_search of_the_server = study.server_search.value_or(saved_search{});
+    const saved_search& search = of_server ? of_the_server : study;
     chart.series.push_back(objective_series(study, search));
     chart.series.back().name = row_label(studies, study);
     has_points = has_points || !chart.series.back().points.empty();

@@ -107,7 +107,7 @@ std::string label_of(const saved_study& study) {
 
 std::string setup_of(const saved_study& study) {
   std::string setup = fmt::format("job {} on {}", study.scenario, study.target);
-  if (study.clients.value_or(0) == 0) return setup;
+  if (!study.clients || *study.clients == 0) return setup;
   return fmt::format("{}, with {}", setup, counted(*study.clients, "client"));
 }
 

@@ -154,6 +154,7 @@ struct saved_study : saved_search {
   std::vector<saved_scaling> scaling;
   std::vector<saved_plan_line> plan;
   stored::conclusion_section lock_checks;
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): load_study() decodes the base
   LOCKMARK_FIELDS(lock, name, topology, target, scenario, workload, job, objectives, invalid_runs,
                   notes, answer, unconfirmed, wanted_per_s, required, optimistic, fair, complete,
                   basics, trace, ended_early, lock_failure, server_search, model, sweep, scaling,
