@@ -74,7 +74,8 @@ def etcd_status(port):
 def zookeeper_mode(port):
     """Empty while the server is down or serves no requests."""
     try:
-        with socket.create_connection(("127.0.0.1", port)) as server:
+        # A server that is still starting may leave the connection open.
+        with socket.create_connection(("127.0.0.1", port), timeout=10) as server:
             server.sendall(b"srvr")
             found = re.search(r"Mode: (\S+)", server.makefile().read())
     except OSError:
