@@ -38,4 +38,4 @@ if(LOCKMARK_AGENTS)
   lockmark_test(runner_agents_test SOURCES agents/agents_test.cpp USES lm_cli LABELS unit)
 endif()
 lockmark_fuzz(result_index_fuzz SOURCES saving/result_index_fuzz.cpp saving/result_index.cpp
-  USES lm_base fmt::fmt nlohmann_json::nlohmann_json LONGEST 1024)
+  USES lm_base lm_stored fmt::fmt nlohmann_json::nlohmann_json LONGEST 1024)
