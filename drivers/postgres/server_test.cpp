@@ -13,10 +13,13 @@ using testing::HasSubstr;
 
 // What ten undisturbed cycles cost, after a first one that sets the time limit of waits.
 task<traffic> ten_cycles(server& s) {
+  // The limit is the time left until the deadline, so a pause of 1 ms would change it and cost one
+  // more command. A wait beyond the server's maximum always gives the same limit.
+  constexpr duration unlimited = 24h * 30;
   const auto a = co_await s.open(1);
   traffic before;
   for (int i = 0; i < 11; ++i) {
-    const auto got = co_await a->acquire(s.ask(0, enough));
+    const auto got = co_await a->acquire(s.ask(0, unlimited));
     EXPECT_TRUE(got.done());
     const auto freed = co_await a->release(s.ask(0, enough));
     EXPECT_TRUE(freed.done());
