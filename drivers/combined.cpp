@@ -35,6 +35,10 @@ class read_write_session final : public session {
     return both;
   }
 
+  std::string server() const override {
+    return writer_->server() == reader_->server() ? writer_->server() : "";
+  }
+
  private:
   session& of(const request& r) { return r.shared ? *reader_ : *writer_; }
 

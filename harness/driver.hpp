@@ -203,6 +203,10 @@ class session {
   virtual task<void> close() = 0;
 
   virtual traffic sent() const = 0;
+
+  // "HOST:PORT" of the cluster member that gets all of this session's requests. Empty if there is
+  // no such member.
+  virtual std::string server() const { return {}; }
 };
 
 // Connections opened at a time, over the whole run: below the smallest accept queue of the servers
@@ -389,6 +393,13 @@ constexpr std::string_view name_of(safety s) {
   return "?";
 }
 
+// How an option whose value is a duration changes the time in which a free key must be granted.
+enum class option_timing : std::uint8_t {
+  none,
+  delays_calls,  // each call takes this much longer
+  sweeps,        // a background task frees locks of this age
+};
+
 // An option of one lock, given in a job under `options:`.
 struct lock_option {
   std::string_view name;
@@ -396,6 +407,8 @@ struct lock_option {
   std::string_view preset;  // the default
   std::string_view help;
   bool (*accepts)(std::string_view value);
+  option_timing timing = option_timing::none;
+  std::string_view fair_value{};  // with this value, the lock has feature::fair; empty: none
 };
 
 // Values of a lock's options, by name.
@@ -443,6 +456,8 @@ struct lock_kind {
   bool takes_any_option = false;  // options that are not listed are passed on unchecked
   row_place rows = row_place::second_target;
   bool is_control = false;  // it is expected to lose updates
+  // The topology on which it asks several servers, and may give each only a few milliseconds.
+  std::string_view quorum_topology{};
 };
 
 // The locks of one backend, all with the same connection modes.

@@ -5,6 +5,7 @@
 // or the name of a command. It never contains a key, an argument or SQL text.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -22,6 +23,15 @@ enum class work_effect : std::uint8_t {
   sampled_wait,   // the total is the time for which the run's own requests waited for it
 };
 
+inline constexpr std::array<std::string_view, 4> work_kind_names{"other_clients", "log_sync",
+                                                                 "replication", "background"};
+inline constexpr std::array<std::string_view, 3> work_effect_names{"stalls_server", "delays_writes",
+                                                                   "sampled_wait"};
+
+constexpr std::string_view name_of(work_kind kind) {
+  return work_kind_names.at(static_cast<std::size_t>(kind));
+}
+
 struct server_work {
   work_kind kind = work_kind::background;
   work_effect effect = work_effect::stalls_server;
@@ -38,10 +48,15 @@ struct server_work {
 inline constexpr std::string_view report_prefix = "report.";
 inline constexpr std::string_view last_value_prefix = "report.last.";
 
+// "KIND/EFFECT/NAME@SERVER", which ends the names of the work's counters.
+inline std::string id_of(const server_work& work) {
+  const std::string_view effect = work_effect_names.at(static_cast<std::size_t>(work.effect));
+  return std::string(name_of(work.kind)) + "/" + std::string(effect) + "/" + work.name + "@" +
+         work.server;
+}
+
 inline void report_work(server_counters& to, const server_work& work) {
-  const std::string id = std::to_string(static_cast<int>(work.kind)) +
-                         std::to_string(static_cast<int>(work.effect)) + work.name + "@" +
-                         work.server;
+  const std::string id = id_of(work);
   to["report.events." + id] += work.events;
   to["report.us." + id] += work.total_us;
   if (work.each_us > 0) to["report.last.us." + id] = work.each_us;

@@ -240,7 +240,8 @@ lock_kind redisson(std::string_view name, std::string_view source, auto* make) {
                    .preset = "lock",
                    .help = "the Redisson lock to use. 'lock' is RLock, 'read' and 'write' are the "
                            "two sides of RReadWriteLock, and 'fenced' issues fencing tokens",
-                   .accepts = one_of<redisson_kinds>},
+                   .accepts = one_of<redisson_kinds>,
+                   .fair_value = "fair"},
                   {.name = "parts",
                    .values = "1 to 1000",
                    .preset = "3",
@@ -324,7 +325,8 @@ lock_kind any_program() {
                     "default, it is 5 s for a command, and 25 s for a --client file",
             .accepts = is_seconds}},
       .make = make_any,
-      .takes_any_option = true};
+      .takes_any_option = true,
+      .quorum_topology = "redis-independent"};
 }
 
 lock_kind polling_redlock(std::string_view name, std::string_view summary, std::string_view source,
@@ -341,7 +343,8 @@ lock_kind polling_redlock(std::string_view name, std::string_view summary, std::
                        .help = "'own' uses the library's retry loop. With 'off', the library tries "
                                "once, and the job's retry policy applies",
                        .accepts = one_of<retry_modes>}},
-          .make = make};
+          .make = make,
+          .quorum_topology = "redis-independent"};
 }
 
 lock_kind shedlock() {

@@ -50,7 +50,9 @@ bool is_instance(std::string_view text) {
 constexpr std::string_view durations = "a duration in us, ms or s such as 250ms, or 0 to disable";
 constexpr std::string_view counts = "a whole number, or 0 to disable";
 
-const lock_option delay{"delay", durations, "0", "the delay added before each call", is_duration};
+const lock_option delay{"delay",     durations,
+                        "0",         "the delay added before each call",
+                        is_duration, option_timing::delays_calls};
 const lock_option lost_replies{
     "lost_replies", "0 to 1", "0",
     "the fraction of calls that take effect but lose their reply, so that the outcome is in doubt",

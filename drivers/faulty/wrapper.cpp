@@ -236,6 +236,7 @@ class faulty_session final : public session {
   }
 
   traffic sent() const override { return inside_->sent(); }
+  std::string server() const override { return inside_->server(); }
 
  private:
   bookkeeper::owner owner_of(const request& r) const { return {this, r.client}; }

@@ -20,6 +20,8 @@ inline constexpr std::int64_t leak_dominance = 2;
 inline constexpr double least_denials = 3;
 // An acquire and a hand-off together take at most as long as this many releases.
 inline constexpr std::int64_t releases_per_handoff = 8;
+// The grant after an expiry is off by the calls that took and released the key, and by its own.
+inline constexpr std::int64_t calls_per_expiry = 3;
 
 // A lottery lets a client miss this many turns once in 500 million times.
 inline constexpr std::int64_t most_missed_turns = 20;
@@ -33,6 +35,8 @@ inline constexpr std::int64_t longest_hidden_pause_ns = 3'000'000'000;
 
 // The time that clients get after a fault to notice that it is over, and to connect again.
 inline constexpr std::int64_t reconnect_ns = 3'000'000'000;
+// A lease can end if it is shorter than this many network delays, which a late renewal may take.
+inline constexpr std::int64_t delays_per_renewal = 5;
 // Errors that are closer together than this belong to one episode.
 inline constexpr std::int64_t episode_gap_ns = 1'500'000'000;
 // A call in doubt may still reach the server this long after its client gave up.

@@ -1,7 +1,9 @@
 #include "harness/measure/server_report.hpp"
 
-#include <array>
+#include <algorithm>
+#include <span>
 
+#include "harness/base/invariant.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::run {
@@ -12,12 +14,24 @@ std::uint64_t reported(const server_counters& all, const std::string& name) {
   return found == all.end() ? 0 : found->second;
 }
 
+// Removes one of the names and its slash from the start of `id`.
+template <class Enum>
+Enum take_name(std::string_view& id, std::span<const std::string_view> names) {
+  const auto found = std::ranges::find(names, id.substr(0, id.find('/')));
+  invariant(found != names.end(), "report_work() has named the counter");
+  id.remove_prefix(found->size() + 1);
+  return static_cast<Enum>(found - names.begin());
+}
+
 server_work work_in(const server_counters& all, const std::string& id) {
-  const std::size_t at = id.find('@');
-  server_work work{static_cast<work_kind>(id.at(0) - '0'),
-                   static_cast<work_effect>(id.at(1) - '0'),
-                   id.substr(2, at - 2),
-                   id.substr(at + 1),
+  std::string_view rest = id;
+  const auto kind = take_name<work_kind>(rest, work_kind_names);
+  const auto effect = take_name<work_effect>(rest, work_effect_names);
+  const std::size_t at = rest.find('@');
+  server_work work{kind,
+                   effect,
+                   std::string(rest.substr(0, at)),
+                   std::string(rest.substr(at + 1)),
                    reported(all, "report.events." + id),
                    reported(all, "report.us." + id),
                    reported(all, "report.last.us." + id)};
@@ -50,12 +64,7 @@ server_report take_report(server_counters& from) {
 
 bool is_work_of_other_clients(std::string_view counter) {
   return (take_prefix(counter, "report.us.") || take_prefix(counter, "report.events.")) &&
-         counter.starts_with(std::to_string(static_cast<int>(work_kind::other_clients)));
-}
-
-std::string_view name_of(work_kind kind) {
-  constexpr std::array names{"other_clients", "log_sync", "replication", "background"};
-  return names.at(static_cast<std::size_t>(kind));
+         counter.starts_with(name_of(work_kind::other_clients));
 }
 
 }  // namespace lockmark::run

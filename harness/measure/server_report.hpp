@@ -25,6 +25,4 @@ server_report take_report(server_counters& from);
 // Such work is reported from its first occurrence on.
 bool is_work_of_other_clients(std::string_view counter);
 
-std::string_view name_of(work_kind kind);
-
 }  // namespace lockmark::run

@@ -32,15 +32,14 @@ bool has_calls_in_doubt(const trouble& t) {
 void add_unexcused(const result& r, const std::vector<excuse>& excuses,
                    std::span<const trouble> episode, trouble& sum) {
   const trouble& first = episode.front();
-  // A lock on a majority of servers gives each of them only a few milliseconds.
-  const bool has_quorum = r.topology.ends_with("-independent");
   const bool never_ends =
       episode.back().until_ns + check::episode_gap_ns > r.window_start_ns + r.window_ns;
   for (const trouble& t : episode) {
     bool is_excused = false;
     bool is_recovering = false;
     for (const excuse& e : excuses) {
-      if (is_mild(duration{e.delay_ns}, r.job) && (!has_quorum || has_calls_in_doubt(t))) continue;
+      if (is_mild(duration{e.delay_ns}, r.job) && (!r.has_quorum || has_calls_in_doubt(t)))
+        continue;
       if (!concerns(e, t) || t.until_ns < e.from_ns) continue;
       const std::int64_t due_ns = e.until_ns + check::reconnect_ns;
       is_excused |=
@@ -59,7 +58,7 @@ void add_unexcused(const result& r, const std::vector<excuse>& excuses,
 bool can_take_locks(const excuse& e, const config::job& job) {
   const duration delay{e.delay_ns};
   return delay == duration{} || delay >= job.command_timeout ||
-         5 * delay > std::min(job.lease, job.session_timeout);
+         check::delays_per_renewal * delay > std::min(job.lease, job.session_timeout);
 }
 
 trouble unexcused_errors(const result& r, const std::vector<excuse>& excuses) {

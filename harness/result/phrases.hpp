@@ -3,12 +3,17 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <string>
 
 namespace lockmark::run {
 
 inline std::string whole_percent(double share) {
   return fmt::format("{:.0f}", 100 * share);
+}
+
+inline std::string tenths_of_seconds(std::int64_t ns) {
+  return fmt::format("{:.1f}", ns > 0 ? static_cast<double>(ns) / 1e9 : 0.0);
 }
 
 // "0.3 ms", "45 ms", "1.0 s".

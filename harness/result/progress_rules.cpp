@@ -7,6 +7,7 @@
 #include "harness/external_session.hpp"
 #include "harness/faults/kind.hpp"
 #include "harness/result/excuses.hpp"
+#include "harness/result/phrases.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -43,10 +44,6 @@ duration expiry_of(const result& r, features has) {
   return longest;
 }
 
-std::string tenths_of_seconds(std::int64_t ns) {
-  return fmt::format("{:.1f}", static_cast<double>(ns) / 1e9);
-}
-
 }  // namespace
 
 progress_rules::progress_rules(const result& r, const lock_kind& lock, features assumed_expiry)
@@ -54,13 +51,12 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
   for (const lock_option& o : lock.options) {
     const auto given = r.job.options.find(std::string(o.name));
     const std::string value(given == r.job.options.end() ? o.preset : given->second);
-    if (value == "fair") has_ = has_ | feature::fair;
+    if (!o.fair_value.empty() && value == o.fair_value) has_ = has_ | feature::fair;
     const auto length = config::parse_duration(value);
-    // A limit on the client's own waiting does not keep a key locked.
-    if (!length || o.name.ends_with("_within") || o.name.ends_with("_timeout")) continue;
+    if (!length || o.timing == option_timing::none) continue;
     longest_option_ = std::max(longest_option_, *length);
-    if (o.name == "sweep") expiry_ = std::max(expiry_, *length + cleanup_delay);
-    if (o.name != "sweep") minimum_hold_ = std::max(minimum_hold_, *length);
+    if (o.timing == option_timing::sweeps) expiry_ = std::max(expiry_, *length + cleanup_delay);
+    if (o.timing == option_timing::delays_calls) call_delay_ = *length;
   }
   // A lease that was granted under a shifted clock can outlast the fault by the shift.
   for (const faults::fault_plan& plan : faults::read_faults(r.job.faults)) {
@@ -95,7 +91,7 @@ duration progress_rules::retry_pause() const {
 }
 
 duration progress_rules::ordinary_delay() const {
-  duration delay = minimum_hold_ + retry_pause();
+  duration delay = call_delay_ + retry_pause();
   if (run_.probe) delay += run_.probe->lone_acquire.value_or(0s);
   // An optimistic attempt does its work before the commit that counts as its grant.
   if (has_.has(feature::optimistic)) delay += duration{run_.totals[series::hold].max_ns()};

@@ -44,10 +44,10 @@ class progress_rules {
   const result& run_;
   features has_;
   duration expiry_{};          // zero: nothing frees an abandoned lock
-  duration longest_option_{};  // such as a sweeper's age or a minimum hold
+  duration longest_option_{};  // a sweeper's age or the delay of a call
   time_point disturbed_until_{};
   time_point first_fault_ = time_point::max();
-  duration minimum_hold_{};
+  duration call_delay_{};
 };
 
 void add_finding(progress_verdict& to, key_progress found);

@@ -58,6 +58,8 @@ struct timeline_point {
   stats::quantile_ns latency_p50{};
   stats::quantile_ns latency_p99{};
   std::optional<std::uint64_t> committed{};  // set if the job writes
+  double waited_ns = 0;                      // the sum of the response times of its attempts
+  bool had_no_idle_client = false;           // attempts started, but all of them from the backlog
 };
 
 // A deliberate or accidental event of the run: a stretch of its timeline.
@@ -156,6 +158,7 @@ struct result {
   std::string reimplements{};   // "Redisson", for a built-in copy of that library's lock
   bool has_server = true;       // false: the target is only an external client's command
   features lock_has;
+  bool has_quorum = false;  // as in lock_kind
   safety promises = safety::none;
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
   std::vector<std::string> arguments;

@@ -78,6 +78,7 @@ result blank_result(const setup& s) {
   r.topology = s.topology;
   r.topology_kind = s.topology_kind;
   r.reimplements = s.reimplements;
+  r.has_quorum = !s.lock.quorum_topology.empty() && r.cluster_label() == s.lock.quorum_topology;
   r.has_server = !s.external || s.external->has_server;
   r.scenario = s.scenario;
   r.arguments = s.arguments;

@@ -86,7 +86,7 @@ no_server channel::unreachable() const {
 }
 
 void channel::note_error(std::string_view what) {
-  last_error_ = fmt::format("{}: {}", config::to_string(where_.hosts[member_]), what);
+  last_error_ = fmt::format("{}: {}", member(), what);
 }
 
 // The pump --------------------------------------------------------------------------------------

@@ -119,6 +119,8 @@ class channel final : public std::enable_shared_from_this<channel> {
   // Records such a cause. `what` follows the member's address: "did not answer Txn in time".
   void note_error(std::string_view what);
   std::string name() const { return where_.name(); }
+  // The address of the member that it uses, or tries next.
+  std::string member() const { return config::to_string(where_.hosts[member_]); }
   // What to throw when there is no connection in time.
   no_server unreachable() const;
 

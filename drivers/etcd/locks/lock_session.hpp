@@ -49,6 +49,7 @@ class lock_session : public session {
   bool alive() const final;
   task<void> close() final;
   traffic sent() const final { return count_; }
+  std::string server() const final { return channel_->member(); }
 
  protected:
   using held_lease = std::shared_ptr<lease>;

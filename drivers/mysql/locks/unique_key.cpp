@@ -145,7 +145,8 @@ constexpr lock_option sweep_option{
     .preset = "30s",
     .help =
         "the age at which a background task deletes a lock's row, even if the lock is still held",
-    .accepts = sql::accepts_sweep};
+    .accepts = sql::accepts_sweep,
+    .timing = option_timing::sweeps};
 
 }  // namespace
 

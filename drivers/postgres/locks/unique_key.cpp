@@ -103,7 +103,8 @@ lock_kind unique_key() {
                    .preset = "30s",
                    .help = "the age at which a background task deletes a lock's row, even if the "
                            "lock is still held",
-                   .accepts = sql::accepts_sweep},
+                   .accepts = sql::accepts_sweep,
+                   .timing = option_timing::sweeps},
                   commit_option,
                   sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {

@@ -68,14 +68,15 @@ TEST(latency_causes, count_slow_calls_after_a_restart) {
   }
   server_counters found;
   totals.report("a", found);
-  EXPECT_EQ(found.at("report.events.00KEYS@a slowlog"), 2U);
+  EXPECT_EQ(found.at("report.events.other_clients/stalls_server/KEYS@a slowlog"), 2U);
 }
 
 TEST(latency_causes, attribute_a_command_to_others_unless_the_lock_sends_it) {
   for (const char* own : {"lrange", "set"}) {
     server_counters found;
     report_info("", "cmdstat_lrange:calls=5,usec=9\r\n", {own}, "a", found);
-    EXPECT_EQ(found.contains("report.us.00LRANGE@a"), own != std::string_view{"lrange"});
+    EXPECT_EQ(found.contains("report.us.other_clients/stalls_server/LRANGE@a"),
+              own != std::string_view{"lrange"});
   }
 }
 
@@ -89,8 +90,8 @@ std::string expiry_info(std::uint64_t hz, std::uint64_t cycles, std::uint64_t ms
 std::pair<std::uint64_t, std::uint64_t> long_cycles_in(const expiry_totals& totals) {
   server_counters found;
   totals.report("a", found);
-  return {found.at("report.events.30the removal of expired keys@a"),
-          found.at("report.us.30the removal of expired keys@a")};
+  return {found.at("report.events.background/stalls_server/the removal of expired keys@a"),
+          found.at("report.us.background/stalls_server/the removal of expired keys@a")};
 }
 
 TEST(latency_causes, tell_long_expiry_cycles_from_short_ones) {

@@ -255,6 +255,7 @@ lock_kind redisson_multi() {
            .accepts = [](std::string_view v) { return number_of_locks(v) > 0; }},
           redisson_options()),
       .make = make_driver_of<multi_recipe>,
+      .quorum_topology = "redis-independent",
   };
 }
 
@@ -272,6 +273,7 @@ lock_kind redisson_red() {
       .options = {watchdog_option()},
       .make = make_driver_of<red_recipe>,
       .leaves_data = true,
+      .quorum_topology = "redis-independent",
   };
 }
 

@@ -150,6 +150,7 @@ lock_kind redlock() {
                        [](std::string_view value) { return timeout_of(value).count() > 0; }}},
       .make = make_driver_of<in_most>,
       .leaves_data = true,
+      .quorum_topology = "redis-independent",
   };
 }
 

@@ -47,12 +47,12 @@ class dialer {
   // Why the last attempt failed or connection ended. A refusal outranks other causes.
   std::string failure() const;
   // These describe the last connection.
+  const server_address& server() const { return where_.hosts[current_]; }
   const std::string& password() const { return password_; }
   const std::string& local_address() const { return local_address_; }
   std::optional<duration> last_server_time() const;  // see relay; nothing without one
 
  private:
-  const server_address& server() const { return where_.hosts[current_]; }
   duration time_for_attempt(duration session_timeout) const;
   task<std::vector<std::string>> resolve(wait_limit limit);
   task<std::shared_ptr<sasl_client>> start_login(wait_limit limit);

@@ -114,6 +114,7 @@ class handle {
   duration session_timeout() const;  // as negotiated
   // This end of the connection, "127.0.0.1"; what Curator writes into its nodes.
   const std::string& local_address() const { return dialer_.local_address(); }
+  const server_address& server() const { return dialer_.server(); }
   // Why the last attempt to connect failed, in words; empty if unknown.
   std::string last_failure() const { return end_cause_.empty() ? dialer_.failure() : end_cause_; }
   const std::string& root() const { return root_; }

@@ -52,8 +52,9 @@ std::pair<int, int> pauses_in(std::initializer_list<std::array<std::uint64_t, 3>
   }
   server_counters found;
   totals.report("a", found);
-  return {static_cast<int>(found.at("report.events.30a pause of the JVM@a")),
-          static_cast<int>(found.at("report.us.30a pause of the JVM@a") / 1000)};
+  return {
+      static_cast<int>(found.at("report.events.background/stalls_server/a pause of the JVM@a")),
+      static_cast<int>(found.at("report.us.background/stalls_server/a pause of the JVM@a") / 1000)};
 }
 
 TEST(statistics, count_pauses_instead_of_the_samples_of_the_monitor) {
