@@ -22,10 +22,10 @@ std::uint32_t kind_of(const event& e) {
 
 // Few events have one. REQUIRES: the other columns are complete.
 void append_pipes(std::span<const event> events, wire::Events& to) {
-  const auto has_none = [](const event& e) { return e.pipe_ns == 0; };
+  const auto has_none = [](const event& e) { return e.excluded_ticks == 0; };
   if (to.pipe_ns_size() == 0 && std::ranges::all_of(events, has_none)) return;
   to.mutable_pipe_ns()->Resize(to.after_ns_size() - static_cast<int>(events.size()), 0);
-  for (const event& e : events) to.add_pipe_ns(e.pipe_ns);
+  for (const event& e : events) to.add_pipe_ns(e.excluded_ticks);
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ std::vector<event> read_events(const wire::Events& from,
     e.early = (kind & early) != 0;
     e.step = static_cast<std::uint8_t>(kind >> step_shift);
     e.operation = static_cast<std::uint8_t>(kind >> operation_shift);
-    if (has_pipes) e.pipe_ns = from.pipe_ns(i);
+    if (has_pipes) e.excluded_ticks = from.pipe_ns(i);
     all.push_back(e);
   }
   return all;

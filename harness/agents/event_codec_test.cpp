@@ -16,7 +16,7 @@ bool same(const event& a, const event& b) {
   return a.at_ns == b.at_ns && a.token == b.token && a.key == b.key && a.client == b.client &&
          a.kind == b.kind && a.lasted == b.lasted && a.shared == b.shared && a.cut == b.cut &&
          a.guarded == b.guarded && a.step == b.step && a.operation == b.operation &&
-         a.pipe_ns == b.pipe_ns;
+         a.excluded_ticks == b.excluded_ticks;
 }
 
 std::vector<event> some_of_each_kind() {
@@ -34,7 +34,7 @@ std::vector<event> some_of_each_kind() {
     e.guarded = k % 4 == 0;
     e.step = static_cast<std::uint8_t>(2 * k);
     e.operation = k;
-    e.pipe_ns = 100U * k;
+    e.excluded_ticks = 100U * k;
     all.push_back(e);
   }
   return all;

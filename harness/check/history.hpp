@@ -4,6 +4,7 @@
 // findings on exclusion, tokens, hand-off and fairness come from this one stream.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -53,14 +54,17 @@ struct event {
   // and `granted` and `ended` concern only that key. Of `settled`: the number of keys asked for.
   std::uint8_t step = 0;
   std::uint8_t operation = 0;
-  // Of a grant or `settled`: taken out of its response. Of `committed`: likewise, the time of the
-  // work and the commit, but in microseconds, because work can take more than 4 s.
-  std::uint32_t pipe_ns = 0;
+  std::uint32_t excluded_ticks = 0;  // use exclude() and excluded_ns()
 
-  // The time before this event that is not part of the attempt's latency.
-  std::int64_t excluded_ns() const {
-    return std::int64_t{pipe_ns} * (kind == event_kind::committed ? 1'000 : 1);
+  // The time before this event that is not part of the attempt's latency: the IPC overhead of a
+  // grant or `settled`, and the work and the commit of `committed`.
+  std::int64_t excluded_ns() const { return std::int64_t{excluded_ticks} * tick_ns(); }
+  void exclude(std::int64_t ns) {
+    excluded_ticks = static_cast<std::uint32_t>(std::min<std::int64_t>(ns / tick_ns(), UINT32_MAX));
   }
+  // Work can take longer than the 4 s that 32 bits of nanoseconds hold.
+  std::int64_t tick_ns() const { return kind == event_kind::committed ? 1'000 : 1; }
+
   bool begins_attempt() const { return kind == event_kind::began && step <= 1; }
   bool decides_attempt() const {
     if (step != 0) return kind == event_kind::settled;

@@ -67,7 +67,7 @@ void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
 
 void actor::begin_uncounted() {
   count_overrun(current_time());
-  stage_.note_uncounted(plan_.operation, intended_, current_time(), true);
+  stage_.note_uncounted(plan_.class_of(), intended_, current_time(), true);
   reset_attempt(current_time(), lateness::timer);
   if (std::exchange(counted_, false)) gauges::add(stage_.gauges.awaited, -1);
   ask();
@@ -96,9 +96,9 @@ void actor::reset_attempt(time_point intended, lateness why) {
   why_late_ = why;
   counted_ = stage_.window.contains(to_ns(intended));
   if (counted_) gauges::add(stage_.gauges.awaited, 1);
-  in_attempt_ = true;
+  phase_ = phase::drawn;
   in_no_call();
-  started_ = lost_a_key_ = timed_out_ = false;
+  lost_a_key_ = timed_out_ = false;
   pipe_ = {};
   ending_ = ending::open;
   failures_ = 0;
@@ -107,13 +107,13 @@ void actor::reset_attempt(time_point intended, lateness why) {
 void actor::end() {
   if (ending_ != ending::granted) finish(current_time());
   if (plan_.writes) count_write();
-  in_attempt_ = false;
+  phase_ = phase::idle;
 }
 
 // A request that threw may have succeeded: it ends in doubt. The hold ends now, since nobody will
 // release it before the run's names are wiped.
 void actor::give_up() {
-  if (!in_attempt_) return;
+  if (!in_attempt()) return;
   const time_point now = current_time();
   stage_.log.abandon(logged_);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
@@ -126,15 +126,15 @@ void actor::give_up() {
   held_.clear();
   if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, version_);
   finish(now);
-  in_attempt_ = false;
+  phase_ = phase::idle;
 }
 
 void actor::waits_for_pool(bool is_waiting) {
-  if (!waiting_ && !working_) return;
+  if (awaited_ == awaited::nothing) return;
   const time_point now = current_time();
   note(check::event_kind::pooled, now, is_waiting ? 1 : 0);
   const time_point since = std::exchange(in_pool_since_, now);
-  if (!working_ || is_waiting) return;
+  if (awaits_key() || is_waiting) return;
   stage_.recorder.current().work_pool_wait_ns +=
       static_cast<std::uint64_t>(stage_.window.overlap_ns(to_ns(since), to_ns(now)));
 }
@@ -196,9 +196,9 @@ request actor::due_by(request r) {
 
 request actor::ask() {
   count(counter::tries);
-  if (!started_) {
+  if (!has_started()) {
     start();
-  } else if (!waiting_) {
+  } else if (!awaits_key()) {
     ask_for_next_key();
   } else {
     if (step_ > 1) asked_ = current_time();
@@ -211,7 +211,9 @@ request actor::ask() {
 }
 
 void actor::start() {
-  started_ = waiting_ = in_flight_ = true;
+  phase_ = phase::started;
+  awaited_ = awaited::key;
+  in_flight_ = true;
   step_ = plan_.keys.empty() ? 0 : 1;
   sent_ = current_time();
   if (why_late_ == lateness::queue) {
@@ -225,7 +227,7 @@ void actor::start() {
 }
 
 void actor::ask_for_next_key() {
-  waiting_ = true;
+  awaited_ = awaited::key;
   plan_.key = plan_.keys[step_++];
   asked_ = current_time();
   note(check::event_kind::began, granted_);
@@ -245,12 +247,12 @@ bool actor::answered(const outcome<grant>& answer) {
 }
 
 request actor::working() {
-  working_ = true;
+  awaited_ = awaited::connection;
   return make_request(current_time() + plan_.wait);
 }
 
 bool actor::worked(const outcome<nothing>& answer) {
-  working_ = false;
+  awaited_ = awaited::nothing;
   if (!answer.done()) return missed(answer, "query inside the lock");
   granted_ = current_time();
   got_it(granted_, pipe_);
@@ -263,14 +265,14 @@ void actor::got_it(time_point at, duration pipe) {
   reached(at);
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
   gauges::add(stage_.gauges.granted, 1);
-  if (!counted_) return stage_.note_uncounted(plan_.operation, intended_, at - pipe, true);
-  stage_.count_ending(counter::granted, plan_.operation);
+  if (!counted_) return stage_.note_uncounted(plan_.class_of(), intended_, at - pipe, true);
+  stage_.count_ending(counter::granted, plan_.class_of());
   record(series::response, at - intended_ - pipe);
   record(series::service, at - sent_ - pipe);
-  if (stage_.mix.is_mixed()) {
-    operation_totals& totals = stage_.recorder.current().of_operation(plan_.operation);
-    totals.response.record((at - intended_ - pipe).count());
-  }
+  calls_ += {.acquires = 1, .acquire_ns = (at - sent_ - pipe).count()};
+  stage_.in_groups(plan_.class_of(), [&](operation_totals& group) {
+    group.response.record((at - intended_ - pipe).count());
+  });
   if (pipe > duration::zero()) record(series::pipe, pipe);
 }
 
@@ -290,7 +292,7 @@ void actor::missed(refusal r) {
   if (r == refusal::deadlock && counted_) ++stage_.recorder.current().deadlock_victims;
   // A timeout in the queue for a connection does not show that the key was locked.
   if (r == refusal::deadline && in_pool_since_ >= sent_ + plan_.wait) return;
-  if (waiting_) note(check::event_kind::refused, now, static_cast<std::uint64_t>(r));
+  if (awaits_key()) note(check::event_kind::refused, now, static_cast<std::uint64_t>(r));
 }
 
 void actor::missed(doubt d) {
@@ -368,9 +370,9 @@ bool actor::committed(const outcome<nothing>& answer) {
     check::event e = event_of(check::event_kind::committed, now, version_);
     e.guarded = plan_.writes;
     e.lasted = write_ == write_ending::committed;
-    e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(since_read.count(), UINT32_MAX));
+    e.exclude(duration{since_read}.count());
     stage_.log.note(logged_, e);
-    waiting_ = false;
+    awaited_ = awaited::nothing;
     finish(now);
     return true;
   }
@@ -392,8 +394,8 @@ void actor::finish(time_point at) {
   if (counted_) gauges::add(stage_.gauges.counted, 1);
   if (ending_ == ending::granted) return;
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
-  if (waiting_) end_wait(at);
-  if (!started_) failed_at_ = at;
+  if (awaits_key()) end_wait(at);
+  if (!has_started()) failed_at_ = at;
   // The end of the run stopped its retries, so it was neither refused nor out of time.
   const bool is_unfinished = hurry_ && ending_ == ending::refused && refusal_ == refusal::busy &&
                              stage_.job.retry.kind != config::retry_policy::shape::none;
@@ -403,7 +405,7 @@ void actor::finish(time_point at) {
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;
   count_failure(how);
-  if (started_ && (how == counter::unavailable || how == counter::doubt_deadline)) {
+  if (has_started() && (how == counter::unavailable || how == counter::doubt_deadline)) {
     count_failed_time(sent_);
   }
 }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "harness/async/signal.hpp"
@@ -42,17 +43,23 @@ struct stage {
 
   bool has_own_rows = false;  // the lock's release is the commit
 
-  // Counts how a counted attempt or arrival ended, in the totals and for its operation.
-  void count_ending(counter how, std::uint8_t operation) const {
+  // Passes the current totals of the attempt's operation and of its role, if the job has several.
+  template <class Count>
+  void in_groups(attempt_class of, Count count) const {
+    if (mix.is_mixed()) count(recorder.current().of_operation(of.operation));
+    if (mix.has_roles()) count(recorder.current().of_role(of.shared));
+  }
+  // Counts how a counted attempt or arrival ended, in the totals and in its groups.
+  void count_ending(counter how, attempt_class of) const {
     recorder.count(how);
-    if (mix.is_mixed()) ++recorder.current().of_operation(operation).counts[how];
+    in_groups(of, [how](operation_totals& group) { ++group.counts[how]; });
   }
   // The same for one that ended without a grant, `response` after it was due.
-  void count_failure(counter how, std::uint8_t operation, duration response, bool early) const;
+  void count_failure(counter how, attempt_class of, duration response, bool early) const;
   // A wait whose attempt does not count may still be the longest one of the window.
-  void note_uncounted(std::uint8_t operation, time_point due, time_point until, bool granted) const;
+  void note_uncounted(attempt_class of, time_point due, time_point until, bool granted) const;
   // The run ends while this arrival is still in the backlog.
-  void leave_in_backlog(std::uint8_t operation, time_point due, time_point now) const;
+  void leave_in_backlog(attempt_class of, time_point due, time_point now) const;
 };
 
 // The cause of an attempt's lateness: the harness's timer, or no free client.
@@ -92,6 +99,8 @@ class actor final : public client {
 
   // The end of the last attempt.
   time_point finished_at() const { return finished_; }
+  // Returns the calls since the last time.
+  call_totals take_calls() { return std::exchange(calls_, {}); }
   // Draws a think time.
   duration think() { return stage_.job.think.sample(random_); }
 
@@ -100,9 +109,9 @@ class actor final : public client {
   void wake() { wake_.set(); }
   // From now on holds are cut short, so that every lock is released soon.
   void hurry();
-  bool in_attempt() const { return in_attempt_; }
+  bool in_attempt() const { return phase_ != phase::idle; }
   // The time by which the current driver call has to end; max: none.
-  time_point due() const { return in_attempt_ ? due_ : time_point::max(); }
+  time_point due() const { return in_attempt() ? due_ : time_point::max(); }
 
   // client
   const plan& todo() const override { return plan_; }
@@ -125,6 +134,9 @@ class actor final : public client {
   bool committed(const outcome<nothing>& answer) override;
 
  private:
+  enum class phase : std::uint8_t { idle, drawn, started };  // `started`: since its first try
+  // `connection`: the holder's second one, until its query on it has ended.
+  enum class awaited : std::uint8_t { nothing, key, connection };
   enum class ending : std::uint8_t { open, granted, refused, doubt };
 
   struct held_key {
@@ -144,6 +156,8 @@ class actor final : public client {
   time_point current_time() const {
     return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
   }
+  bool has_started() const { return phase_ == phase::started; }
+  bool awaits_key() const { return awaited_ == awaited::key; }
   void reset_attempt(time_point intended, lateness why);
   void start();
   void ask_for_next_key();
@@ -228,17 +242,16 @@ class actor final : public client {
   std::optional<write_ending> write_;  // unset while the transaction is open
   time_point row_call_sent_;
   duration in_row_calls_{};
+  call_totals calls_;
   std::uint64_t retries_ = 0;  // since count_write()
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;
   duration sent_late_{};  // of a replayed attempt
-  bool in_attempt_ = false;
+  phase phase_ = phase::idle;
+  awaited awaited_ = awaited::nothing;
   bool counted_ = false;
-  bool started_ = false;
   bool in_flight_ = false;  // between the first try and the end or the release
-  bool waiting_ = false;    // for a key
-  bool working_ = false;    // on the second connection, or waiting for it
   bool holding_ = false;
   bool lost_a_key_ = false;
   std::uint8_t step_ = 0;       // as in check::event

@@ -1,6 +1,5 @@
 // The part of an actor that takes, keeps and releases keys.
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "harness/load/actor.hpp"
@@ -11,15 +10,10 @@ namespace {
 // How often a careful holder asks whether its session lives.
 constexpr duration look_at_session = std::chrono::milliseconds{10};
 
-std::uint32_t clamped_ns(duration d) {
-  constexpr std::int64_t most_ns = std::numeric_limits<std::uint32_t>::max();
-  return static_cast<std::uint32_t>(std::min<std::int64_t>(d.count(), most_ns));
-}
-
 }  // namespace
 
 void actor::take_key(const grant& g) {
-  waiting_ = false;
+  awaited_ = awaited::nothing;
   failures_ = 0;
   if (!std::exchange(holding_, true)) gauges::add(stage_.gauges.holding, 1);
   held_key& taken = held_.emplace_back(
@@ -27,7 +21,7 @@ void actor::take_key(const grant& g) {
   const bool reads = stage_.guard != nullptr && !must_stop(granted_);
   check::event e = event_of(check::event_kind::granted, granted_, g.token);
   e.guarded = reads;
-  e.pipe_ns = clamped_ns(g.pipe);
+  e.exclude(g.pipe.count());
   stage_.log.note(logged_, e);
   promise(taken, granted_);
   if (reads) taken.had_read = stage_.guard->read(taken.key, taken.token);
@@ -35,7 +29,7 @@ void actor::take_key(const grant& g) {
 
 void actor::settle(time_point at, check::answer how) {
   check::event e = event_of(check::event_kind::settled, at, static_cast<std::uint64_t>(how));
-  e.pipe_ns = clamped_ns(pipe_);
+  e.exclude(pipe_.count());
   e.early = was_refused_early();
   stage_.log.note(logged_, e);
 }
@@ -44,9 +38,8 @@ void actor::settle(time_point at, check::answer how) {
 void actor::end_wait(time_point at) {
   const check::answer how =
       ending_ == ending::refused ? check::answer::refused : check::answer::in_doubt;
-  working_ = false;
   failed_at_ = at;
-  if (std::exchange(waiting_, false)) {
+  if (std::exchange(awaited_, awaited::nothing) == awaited::key) {
     check::event e = event_of(check::event_kind::ended, at, static_cast<std::uint64_t>(how));
     e.early = was_refused_early();
     stage_.log.note(logged_, e);
@@ -138,7 +131,7 @@ request actor::giving_back() {
 // fails has done no work under its keys, so their holds end when its last request was sent.
 void actor::end_holds(time_point at, bool is_orderly) {
   const bool was_granted = ending_ == ending::granted;
-  const bool lacks_a_key = waiting_;
+  const bool lacks_a_key = awaits_key();
   if (!was_granted) end_wait(at);
   const bool writes = was_granted && is_orderly && stage_.guard != nullptr && !must_stop(at);
   if (was_granted && is_orderly) record(series::hold, at - granted_);
@@ -175,6 +168,7 @@ void actor::gave_back(const outcome<nothing>& answer) {
   // The server may have dropped the keys of an attempt that failed.
   const bool is_done = answer.done() || (!was_granted && answer.refused(refusal::not_owner));
   record(series::release, now - release_sent_);
+  if (counted_) calls_ += {.releases = 1, .release_ns = (now - release_sent_).count()};
   if (!is_done) count_release(answer);
   if (!is_done || !next_event_marks(now)) {
     check::event e = event_of(check::event_kind::answered, now, held_.back());

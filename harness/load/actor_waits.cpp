@@ -4,37 +4,35 @@
 
 namespace lockmark::run {
 
-void stage::count_failure(counter how, std::uint8_t operation, duration response,
-                          bool early) const {
-  count_ending(how, operation);
-  interval& totals = recorder.current();
-  totals.failed_response.record(response.count(), how, early);
-  if (mix.is_mixed()) totals.of_operation(operation).failed.record(response.count(), early);
+void stage::count_failure(counter how, attempt_class of, duration response, bool early) const {
+  count_ending(how, of);
+  recorder.current().failed_response.record(response.count(), how, early);
+  in_groups(of, [&](operation_totals& group) { group.failed.record(response.count(), early); });
 }
 
-void stage::note_uncounted(std::uint8_t operation, time_point due, time_point until,
-                           bool granted) const {
+void stage::note_uncounted(attempt_class of, time_point due, time_point until, bool granted) const {
   if (window.overlap_ns(to_ns(due), to_ns(until)) == 0) return;
   const auto extend = [&](stats::quantile_ns& longest) {
     longest = stats::longest_of(longest, {.value_ns = (until - due).count(), .censored = !granted});
   };
   extend(recorder.current().longest_uncounted);
-  if (mix.is_mixed()) extend(recorder.current().of_operation(operation).longest_uncounted);
+  in_groups(of, [&](operation_totals& group) { extend(group.longest_uncounted); });
 }
 
-void stage::leave_in_backlog(std::uint8_t operation, time_point due, time_point now) const {
+void stage::leave_in_backlog(attempt_class of, time_point due, time_point now) const {
   if (window.contains(to_ns(due))) {
-    count_failure(counter::in_flight_at_end, operation, std::max(now - due, duration{}), false);
+    count_failure(counter::in_flight_at_end, of, std::max(now - due, duration{}), false);
   } else {
-    note_uncounted(operation, due, now, false);
+    note_uncounted(of, due, now, false);
   }
 }
 
 void actor::count_failure(counter how) {
-  if (!counted_) return stage_.note_uncounted(plan_.operation, intended_, failed_at_, false);
+  if (!counted_) return stage_.note_uncounted(plan_.class_of(), intended_, failed_at_, false);
   const bool early = was_refused_early();
-  stage_.count_failure(how, plan_.operation, failed_at_ - intended_, early);
-  if (!started_) return;
+  stage_.count_failure(how, plan_.class_of(), failed_at_ - intended_, early);
+  if (!has_started()) return;
+  calls_ += {.acquires = 1, .acquire_ns = (failed_at_ - sent_).count()};
   stage_.recorder.current().failed_service.record((failed_at_ - sent_).count(), how, early);
 }
 

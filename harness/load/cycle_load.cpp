@@ -182,7 +182,7 @@ void cycle_load::plan_arrivals_until(schedule& ahead, time_point horizon) {
     if (due > horizon || !owed_.includes(due)) return;
     owed_.count_start();
     const bool is_dropped = replay_.backlog() >= stage_.job.backlog;
-    replay_.arrives(due, is_dropped, stage_.mix.operation_of(next.number));
+    replay_.arrives(due, is_dropped, stage_.mix.class_of(next.number));
     if (!is_dropped) {
       planned_cycle cycle = cycle_of(actors_.front()->draw(next.number));
       cycle.due = due;

@@ -17,8 +17,8 @@ cycle_replay::cycle_replay(const stage& s, const std::vector<actor*>& actors, ti
   for (std::size_t i = 0; i < actors.size(); ++i) clients_[i].who = actors[i];
 }
 
-void cycle_replay::arrives(time_point due, bool is_dropped, std::uint8_t operation) {
-  arrivals_.push_back({due, is_dropped, operation});
+void cycle_replay::arrives(time_point due, bool is_dropped, attempt_class of) {
+  arrivals_.push_back({due, is_dropped, of});
 }
 
 void cycle_replay::sent(std::size_t session, const planned_cycle& cycle, time_point at,
@@ -146,9 +146,9 @@ void cycle_replay::skip(std::uint64_t id) {
   ++taken_;
   if (!stage_.job.arrives_by_rate()) return;
   if (skipped_as_ == counter::in_flight_at_end) {
-    stage_.leave_in_backlog(cycle.operation, cycle.due, now_);
+    stage_.leave_in_backlog({cycle.operation, cycle.shared}, cycle.due, now_);
   } else if (stage_.window.contains(to_ns(cycle.due))) {
-    stage_.count_ending(skipped_as_, cycle.operation);
+    stage_.count_ending(skipped_as_, {cycle.operation, cycle.shared});
   }
 }
 
@@ -177,7 +177,7 @@ void cycle_replay::abandon(std::size_t session) {
     const bool is_due = stage_.job.arrives_by_rate() && cycle.due <= stage_.where.now();
     if (is_due && stage_.window.contains(to_ns(cycle.due))) {
       const duration known_wait = std::max(now_ - cycle.due, duration{});
-      stage_.count_failure(counter::doubt_lost, cycle.operation, known_wait, false);
+      stage_.count_failure(counter::doubt_lost, {cycle.operation, cycle.shared}, known_wait, false);
     }
     return true;
   });
@@ -206,7 +206,7 @@ void cycle_replay::count_arrivals(time_point until) {
     arrived_ += next.is_dropped ? 0 : 1;
     if (!stage_.window.contains(to_ns(next.due))) continue;
     stage_.recorder.count_scheduled();
-    if (next.is_dropped) stage_.count_ending(counter::dropped, next.operation);
+    if (next.is_dropped) stage_.count_ending(counter::dropped, next.of);
   }
 }
 

@@ -25,7 +25,7 @@ class cycle_replay {
   const time_point& now() const { return now_; }
 
   // An arrival of an open loop, in order of `due`. It is counted when the replay reaches that time.
-  void arrives(time_point due, bool is_dropped, std::uint8_t operation);
+  void arrives(time_point due, bool is_dropped, attempt_class of);
   // `sendable`: the earliest time at which the session would have taken the cycle.
   void sent(std::size_t session, const planned_cycle& cycle, time_point at, time_point sendable);
   void add(std::size_t session, cycle_report report);
@@ -71,7 +71,7 @@ class cycle_replay {
   struct arrival {
     time_point due;
     bool is_dropped = false;
-    std::uint8_t operation = 0;
+    attempt_class of{};
   };
 
   void advance();

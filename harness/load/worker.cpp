@@ -161,7 +161,7 @@ void worker::hurry() {
 void worker::hurry_clients() {
   if (owed_.is_stopped()) stop_clients();
   for (const due& waits : backlog_) {
-    stage_.leave_in_backlog(mix_.operation_of(waits.what.number), waits.intended, loop_.now());
+    stage_.leave_in_backlog(mix_.class_of(waits.what.number), waits.intended, loop_.now());
   }
   backlog_.clear();
   for (const auto& s : slots_) s->who.hurry();
@@ -335,9 +335,11 @@ task<void> worker::start_external_client(std::size_t n) {
 
 // In order of the instances, regardless of when they opened.
 void worker::make_slots() {
+  visits_.clear();
   const auto clients = static_cast<std::uint32_t>(setup_.job.clients);
   for (std::size_t n = 0; n < sessions_.size(); ++n) {
     if (sessions_[n] == nullptr) continue;
+    visits_.push_back({instance_number(n), 0, sessions_[n]->server()});
     const std::uint32_t first = instance_number(n) * clients;
     for (std::uint32_t c = 0; c < clients; ++c) {
       slots_.push_back(std::make_unique<client_slot>(loop_, stage_, *sessions_[n], first + c, c));
@@ -480,7 +482,7 @@ void worker::assign(time_point intended, const pace::arrival& what) {
   } else if (backlog_.size() < setup_.job.backlog) {
     backlog_.push_back({intended, lateness::queue, what});
   } else if (setup_.window.contains(to_ns(intended))) {
-    stage_.count_ending(counter::dropped, mix_.operation_of(what.number));
+    stage_.count_ending(counter::dropped, mix_.class_of(what.number));
   }
 }
 
@@ -568,7 +570,22 @@ void worker::end_interval(time_point now) {
   recorder_.sent(meanwhile);
   recorder_.count(counter::renewals_late, meanwhile.late_renewals);
   recorder_.set_unchecked(log_.report());
+  record_visits(now);
   recorder_.swap(to_ns(now));
+}
+
+// A session leaves a server that stalls, so an interval's calls count for the one it began with.
+void worker::record_visits(time_point now) {
+  for (std::size_t n = 0; n < visits_.size(); ++n) {
+    node_visit& visit = visits_[n];
+    if (visit.server.empty()) continue;
+    visit.calls = {};
+    for (std::size_t c = n * setup_.job.clients; c < (n + 1) * setup_.job.clients; ++c)
+      visit.calls += slots_[c]->who.take_calls();
+    add_visit(recorder_.current().visits, visit);
+    if (std::string server = sessions_[n]->server(); server != visit.server)
+      visit = {visit.instance, to_ns(now), std::move(server)};
+  }
 }
 
 // Otherwise a client whose call never ends would be noticed only at the end of the run. After a

@@ -124,6 +124,7 @@ class worker {
   time_point recorded_until() const;
   void publish(time_point now);
   void end_interval(time_point now);
+  void record_visits(time_point now);
   void look_for_the_stuck(time_point now);
   traffic traffic_so_far() const;
 
@@ -148,8 +149,9 @@ class worker {
   std::vector<std::unique_ptr<session>> sessions_;      // null until open
   std::vector<std::unique_ptr<session>> row_sessions_;  // of the resource, if there is one
   std::vector<std::unique_ptr<client_slot>> slots_;
-  std::deque<client_slot*> idle_;  // open loops: clients without an attempt, longest idle first
-  std::deque<due> backlog_;        // open loops: due, but no client was free
+  std::vector<node_visit> visits_;  // the current one of each session
+  std::deque<client_slot*> idle_;   // open loops: clients without an attempt, longest idle first
+  std::deque<due> backlog_;         // open loops: due, but no client was free
   std::unique_ptr<cycle_load> batches_;  // null if the clients make their calls from this loop
 
   signal go_;

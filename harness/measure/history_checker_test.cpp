@@ -227,7 +227,7 @@ TEST_F(analysis, counts_the_attempts_of_each_client) {
   for (std::int64_t at_ns = 900; at_ns < 1'900; at_ns += 100) {
     a.see({at_ns, 20, 0, 1, began});  // due 20 ns before
     check::event grant{at_ns + 30, 0, 0, 1, granted};
-    grant.pipe_ns = 10;
+    grant.excluded_ticks = 10;
     a.see(grant);
     give(a, 1, at_ns + 40);
   }
@@ -254,7 +254,7 @@ TEST_F(analysis, takes_a_clients_response_from_when_it_was_due) {
   for (std::int64_t i = 0; i < 400; ++i) {
     a.see({1'100 + i, 50, 0, 1, began});
     check::event grant{1'100 + i, 0, 0, 1, granted};
-    grant.pipe_ns = 20;
+    grant.excluded_ticks = 20;
     a.see(grant);
     give(a, 1, 1'100 + i);
   }

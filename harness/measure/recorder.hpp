@@ -15,6 +15,7 @@
 
 #include "harness/driver.hpp"
 #include "harness/measure/error_counts.hpp"
+#include "harness/measure/node_visits.hpp"
 #include "harness/measure/tally.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
 #include "harness/measure/write_totals.hpp"
@@ -51,13 +52,31 @@ struct freeze {
 // Shorter stalls are hiccups. A busy machine has some of a tenth of a second.
 inline constexpr duration least_freeze = std::chrono::milliseconds{100};
 
-// The counted attempts of one operation of a mix.
+// The counted attempts of one operation of a mix, or of the readers or the writers.
 struct operation_totals {
   stats::histogram response;
   tally counts;  // only how attempts ended, and `dropped`
   stats::failed_times failed{};
   stats::quantile_ns longest_uncounted{};  // as in `interval`
   write_tally writes{};
+
+  void merge(const operation_totals& other) {
+    response.merge(other.response);
+    counts += other.counts;
+    writes.merge(other.writes);
+    failed.merge(other.failed);
+    longest_uncounted = longest_of(longest_uncounted, other.longest_uncounted);
+  }
+  void reset() {
+    response.reset();
+    counts = tally{};
+    writes = {};
+    failed.reset();
+    longest_uncounted = {};
+  }
+  stats::attempts responses() const {
+    return {response, static_cast<std::int64_t>(counts.due() - counts[counter::granted]), &failed};
+  }
 };
 
 // The response or service times of the counted attempts that ended without a grant.
@@ -95,9 +114,11 @@ struct interval {
   std::vector<freeze> freezes;
   error_counts errors;                       // during the interval, for any attempt
   std::vector<operation_totals> operations;  // only of a mix; those at the end may be missing
-  std::uint64_t deadlock_victims = 0;        // attempts that the server aborted
-  std::uint64_t work_pool_wait_ns = 0;       // of holders, for their second connection
-  unchecked_attempts unchecked;              // for the checker; merge() leaves it out
+  std::vector<operation_totals> roles;       // none, or the writers and the readers
+  node_visits visits;
+  std::uint64_t deadlock_victims = 0;   // attempts that the server aborted
+  std::uint64_t work_pool_wait_ns = 0;  // of holders, for their second connection
+  unchecked_attempts unchecked;         // for the checker; merge() leaves it out
 
   failed_series failed_response;
   failed_series failed_service;
@@ -117,15 +138,16 @@ struct interval {
     return operations[n];
   }
 
+  operation_totals& of_role(bool is_reader) {
+    roles.resize(2);
+    return roles[is_reader ? 1 : 0];
+  }
+
   void merge(const interval& other) {
-    for (std::size_t n = 0; n < other.operations.size(); ++n) {
-      of_operation(n).response.merge(other.operations[n].response);
-      operations[n].counts += other.operations[n].counts;
-      operations[n].writes.merge(other.operations[n].writes);
-      operations[n].failed.merge(other.operations[n].failed);
-      operations[n].longest_uncounted =
-          longest_of(operations[n].longest_uncounted, other.operations[n].longest_uncounted);
-    }
+    for (std::size_t n = 0; n < other.operations.size(); ++n)
+      of_operation(n).merge(other.operations[n]);
+    for (std::size_t n = 0; n < other.roles.size(); ++n) of_role(n == 1).merge(other.roles[n]);
+    for (const auto& [start, visit] : other.visits) add_visit(visits, visit);
     failed_response.merge(other.failed_response);
     failed_service.merge(other.failed_service);
     longest_uncounted = longest_of(longest_uncounted, other.longest_uncounted);
@@ -151,6 +173,12 @@ struct interval {
     return counts[counter::granted] -
            std::min(counts[counter::granted], writes.endings.unsuccessful());
   }
+  double waited_ns() const {
+    auto ns = static_cast<double>((*this)[series::response].sum_ns());
+    for (const auto* failed : {&failed_response.times.refused, &failed_response.times.others})
+      ns += *failed ? static_cast<double>((*failed)->sum_ns()) : 0;
+    return ns;
+  }
   bool has_writes() const {
     return writes.operation || writes.endings.successful() + writes.endings.unsuccessful() > 0;
   }
@@ -174,13 +202,9 @@ struct interval {
   }
   void reset() {
     for (stats::histogram& h : durations) h.reset();
-    for (operation_totals& each : operations) {
-      each.response.reset();
-      each.counts = tally{};
-      each.writes = {};
-      each.failed.reset();
-      each.longest_uncounted = {};
-    }
+    for (operation_totals& each : operations) each.reset();
+    for (operation_totals& each : roles) each.reset();
+    visits.clear();
     failed_response.reset();
     failed_service.reset();
     longest_uncounted = {};

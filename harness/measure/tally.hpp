@@ -59,6 +59,10 @@ class tally {
   }
 
   // Attempts that ended without the lock, whatever the reason.
+  std::uint64_t failed_attempts() const {
+    return (*this)[counter::unavailable] + (*this)[counter::doubt_deadline] +
+           (*this)[counter::doubt_lost];
+  }
   std::uint64_t not_granted() const { return attempts() - (*this)[counter::granted]; }
 
   // Attempts whose outcome came from the lock itself.

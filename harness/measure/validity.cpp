@@ -168,7 +168,7 @@ std::optional<message> long_pipe(const self_measurement& m) {
 }
 
 void judge_open_loop(const self_measurement& m, validity& v) {
-  v.saturated = m.dropped > 0 || m.clients_all_busy;
+  v.saturated = m.dropped > 0 || (m.clients_all_busy && !m.backlog_passed);
   if (m.dropped > 0) v.reasons.push_back({"dropped", {fmt::format("{}", m.dropped)}});
   const double due_per_s = m.achieved_per_s * static_cast<double>(m.attempts + m.dropped + 1) /
                            static_cast<double>(m.attempts + 1);

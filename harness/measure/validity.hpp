@@ -55,14 +55,16 @@ struct self_measurement {
   double achieved_per_s = 0;  // open loops: attempts begun
   double chance_per_s = 0;    // random arrivals: the shortfall that chance explains (3 sigma)
   std::uint64_t dropped = 0;
-  bool clients_all_busy = false;  // open loops: attempts waited for a free client
-  double queued_share = 0;        // the share of the attempts that did, or were dropped
-  double unserved_share = 0;      // the share that was dropped, or still waiting at the end
-  double least_clients = 0;       // busy on average if the lock is as fast as without load
-  double busiest_worker = 0;      // CPU share of its core, 0 to 1
-  double busy_proxies = 0;        // the same of lockmark's proxies, which are one thread
-  double process_cpu = 0;         // CPU share of all usable cores, 0 to 1
-  double steal = 0;               // share of the machine taken by the hypervisor
+  bool clients_all_busy = false;          // open loops: attempts waited for a free client
+  bool backlog_passed = false;            // but never for long
+  double queued_share = 0;                // the share of the attempts that did, or were dropped
+  double unserved_share = 0;              // the share that was dropped, or still waiting at the end
+  double least_clients = 0;               // busy on average if the lock is as fast as without load
+  std::uint64_t clients_for_waiters = 0;  // needed besides, by the arrivals for busy keys
+  double busiest_worker = 0;              // CPU share of its core, 0 to 1
+  double busy_proxies = 0;                // the same of lockmark's proxies, which are one thread
+  double process_cpu = 0;                 // CPU share of all usable cores, 0 to 1
+  double steal = 0;                       // share of the machine taken by the hypervisor
   std::uint64_t times_throttled = 0;
   bool server_saturated = false;      // its CPU was fully used
   std::optional<double> cpu_waiting;  // share of the window in which some task waited for a core

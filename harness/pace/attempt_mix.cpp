@@ -35,9 +35,14 @@ plan attempt_mix::draw(stats::random_source& from, std::uint32_t client,
   return drawn;
 }
 
-std::uint8_t attempt_mix::operation_of(std::uint64_t arrival) const {
+attempt_class attempt_mix::class_of(std::uint64_t arrival) {
   stats::random_source from = random_of_arrival(seed_, arrival);
-  return draw_operation(from).fixed.operation;
+  if (!has_roles()) return draw_operation(from).fixed.class_of();
+  const std::uint64_t used = unique_keys_;
+  std::vector<std::uint32_t> keys;
+  const plan drawn = draw(from, 0, keys);
+  unique_keys_ = used;
+  return drawn.class_of();
 }
 
 const attempt_mix::choice& attempt_mix::draw_operation(stats::random_source& from) const {

@@ -20,10 +20,11 @@ class attempt_mix {
   // in which it takes them; the plan does not refer to them yet.
   plan draw(stats::random_source& from, std::uint32_t client, std::vector<std::uint32_t>& keys);
 
-  // The operation that draw() gives this arrival of an open loop.
-  std::uint8_t operation_of(std::uint64_t arrival) const;
+  // What draw() gives this arrival of an open loop, without using up a unique key.
+  attempt_class class_of(std::uint64_t arrival);
 
   bool is_mixed() const { return is_mixed_; }
+  bool has_roles() const { return read_share_ > 0 && read_share_ < 1; }
 
  private:
   struct choice {

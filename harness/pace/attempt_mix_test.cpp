@@ -46,7 +46,7 @@ TEST(attempt_mix, follows_the_weights_and_key_sets) {
   for (std::uint64_t arrival = 0; arrival < 10'000; ++arrival) {
     stats::random_source random = random_of_arrival(job.seed, arrival);
     const plan p = mix.draw(random, 0, drawn);
-    ASSERT_EQ(p.operation, mix.operation_of(arrival));
+    ASSERT_EQ(p.operation, mix.class_of(arrival).operation);
     ASSERT_EQ(p.key, p.operation);
     ASSERT_EQ(p.hold, std::chrono::milliseconds{p.operation});
     of_a += p.operation == 0 ? 1 : 0;

@@ -250,6 +250,47 @@ void pass_writes(Bytes& bytes, Interval& i) {
   pass(bytes, w.conflicts);
 }
 
+template <class Bytes, class Interval>
+void pass_roles(Bytes& bytes, Interval& i) {
+  bool has_roles = !i.roles.empty();
+  bytes.pass(has_roles);
+  if (!has_roles) return;
+  if constexpr (!std::is_const_v<Interval>) i.of_role(false);
+  for (auto& role : i.roles) {
+    pass(bytes, role.response);
+    for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c)
+      bytes.pass(role.counts[static_cast<counter>(c)]);
+    pass(bytes, role.failed.refused);
+    pass(bytes, role.failed.others);
+    bytes.pass(role.longest_uncounted.value_ns);
+    bytes.pass(role.longest_uncounted.censored);
+  }
+}
+
+template <class Bytes, class Visit>
+void pass_numbers_of_visit(Bytes& bytes, Visit& v) {
+  bytes.pass(v.instance);
+  for (auto* n : {&v.since_ns, &v.calls.acquires, &v.calls.acquire_ns, &v.calls.releases,
+                  &v.calls.release_ns})
+    bytes.pass(*n);
+}
+
+void pass(interval_encoder& out, const node_visits& visits) {
+  out.number(visits.size());
+  for (const auto& [start, visit] : visits) {
+    out.text(visit.server);
+    pass_numbers_of_visit(out, visit);
+  }
+}
+
+void pass(interval_decoder& in, node_visits& visits) {
+  for (std::uint64_t n = in.number(); n > 0; --n) {
+    node_visit visit{.server = std::string(in.text())};
+    pass_numbers_of_visit(in, visit);
+    add_visit(visits, visit);
+  }
+}
+
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
@@ -284,6 +325,8 @@ std::string encode(const interval& whole) {
   pass_steps_and_operations(out, whole);
   pass_waits(out, whole);
   pass_writes(out, whole);
+  pass_roles(out, whole);
+  pass(out, whole.visits);
   return out.take();
 }
 
@@ -294,6 +337,10 @@ void decode(std::string_view bytes, interval& into) {
   if (!in.at_end()) pass_steps_and_operations(in, into);
   if (!in.at_end()) pass_waits(in, into);
   if (!in.at_end()) pass_writes(in, into);
+  if (!in.at_end()) {
+    pass_roles(in, into);
+    pass(in, into.visits);
+  }
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

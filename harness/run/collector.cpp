@@ -147,6 +147,8 @@ void collector::add_point(const interval& whole, double at_s) {
   p.latency_p50 = whole.latency_at(0.5);
   p.latency_p99 = whole.latency_at(0.99);
   p.timer_lag_p99_ns = whole[series::timer_lag].value_at_quantile(0.99);
+  p.waited_ns = whole.waited_ns();
+  p.had_no_idle_client = whole[series::timer_lag].empty() && !whole[series::queue_lag].empty();
   timeline_.push_back(p);
   bootstrap_.add(responses.granted, responses.censored);
 }

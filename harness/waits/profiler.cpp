@@ -200,7 +200,7 @@ void profiler::settled(const event& e) {
   stepped_.resize(shape_.clients);
   stepped_attempt a = std::exchange(stepped_[e.client], {});
   if (a.steps != e.step || e.cut) return;
-  const std::int64_t response_ns = e.at_ns - a.due_ns - e.pipe_ns;
+  const std::int64_t response_ns = e.at_ns - a.due_ns - e.excluded_ns();
   a.parts[part::free] += std::max(0.0, static_cast<double>(response_ns) - a.parts.total_ns());
   profile_.add(a.parts, response_ns, a.weight);
 }
