@@ -53,6 +53,7 @@ enum class finding_type : std::uint8_t {
   // Remarks on a run or a row.
   even_arrivals,
   idle_key,
+  key_queue,
   late_retry,
   waited_for_client,
   drift,

@@ -20,22 +20,24 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"incomplete", "incomplete", "未完成"},
     sentence{"incomplete_because", "incomplete: {}", "未完成：{}", finding_type::ended_early},
     sentence{"bottleneck_hot_key",
-             "a hot key: attempts spent {} % of their time queuing for keys, mostly for {}. Split "
-             "that key or hold it for less time",
-             "热点键：尝试有 {} % 的时间在排队等待键，主要是 {}。请拆分该键或缩短持有时间"},
+             "a hot key: {} % of the wait was behind holders, mostly of {}. Split that key or "
+             "hold it for less time",
+             "热点键：{} % 的等待时间在等待持有者，主要是 {}。请拆分该键或缩短持有时间",
+             finding_type::key_queue},
     sentence{"bottleneck_hot_keys",
-             "hot keys: attempts spent {} % of their time queuing for keys. Use more keys or hold "
-             "them for less time",
-             "热点键：尝试有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
+             "hot keys: {} % of the wait was behind holders. Use more keys or hold them for less "
+             "time",
+             "热点键：{} % 的等待时间在等待持有者。请增加键的数量或缩短持有时间",
+             finding_type::key_queue},
     sentence{"bottleneck_full_keys",
              "hot keys: they were held {} % of the time, so more clients would only wait. Use more "
              "keys or hold them for less time",
              "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请增加键的数量或缩短持有时间"},
     sentence{"bottleneck_slow_on_hot_key",
-             "slow calls on a hot key: attempts spent {} % of their time queuing for keys. Even "
-             "without other load, an acquire takes {} and a release {}",
-             "热点键上的调用缓慢：尝试有 {} % 的时间在排队等待键。"
-             "即使没有其他负载，加锁也需要 {}，释放需要 {}"},
+             "slow calls on a hot key: {} % of the wait was behind holders. Even without other "
+             "load, an acquire takes {} and a release {}",
+             "热点键上的调用缓慢：{} % 的等待时间在等待持有者。即使没有其他负载，加锁也需要 {}，"
+             "释放需要 {}"},
     sentence{"bottleneck_slow_acquire",
              "slow calls: every acquire is slow. Even without other load it takes {}, and a "
              "release takes {}",
@@ -75,9 +77,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "Let the lock wait for its keys, or use more keys",
              "热点键：{} % 的尝试因某个键被占用而在超时前放弃。请让锁等待这些键，或增加键的数量"},
     sentence{"bottleneck_timed_out_on_free_keys",
-             "unknown: attempts timed out although their keys mostly had no holder. A release may "
-             "not free its key",
-             "未知：尽管键在大部分时间里没有持有者，尝试仍然超时。释放操作可能没有真正释放键"},
+             "unknown: attempts timed out although their keys mostly had no holder",
+             "未知：尽管键大多无人持有，尝试仍然超时"},
     sentence{"bottleneck_second_connection",
              "the connection pool: holders spent {} % of their time waiting for a second "
              "connection, because other clients were using all {}. Take it from another pool "
@@ -142,10 +143,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "this machine: it stalled the load generator. Measure on a quieter one",
              "本机：压测程序被停顿。请在更空闲的机器上测量"},
     sentence{"bottleneck_refusals",
-             "refusals: {} % of the tries were refused although no client of this run held "
-             "their key. Look for a rate limit or a quota",
-             "拒绝：{} % 的请求被拒绝，而本次运行中没有客户端持有其键。请检查速率限制或配"
-             "额"},
+             "refusals: {} % of the tries were refused although no client of this run held their "
+             "key. The server gave no reason",
+             "拒绝：{} % 的尝试被拒绝，但本次运行中没有客户端持有其键。服务器未说明原因"},
     sentence{"bottleneck_stalled_calls",
              "unknown: a call usually takes {}, but sometimes up to {}. The client, the network "
              "or the server pauses, and the statistics that lockmark could read show no cause",
@@ -187,10 +187,8 @@ constexpr auto sentences = std::to_array<sentence>({
              "that lockmark measures was saturated",
              "未知：在此负载下获取空闲键需要 {}，单独获取需要 {}，但 lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_unheld_keys",
-             "unknown: attempts spent {} % of their time waiting for contended keys, but these "
-             "were hardly ever held. An acquire may return late, or a release take effect late",
-             "未知：尝试有 {} % 的时间在等待有争用的键，但这些键几乎未被持有。"
-             "加锁调用可能返回过晚，或释放生效过晚"},
+             "unknown: {} % of the wait was for contended keys that nobody held",
+             "未知：{} % 的等待时间在等待无人持有的争用键"},
     sentence{"bottleneck_clients_slow_down",
              "too few clients for this rate, but more may not help: an acquire takes {} under this "
              "load and {} alone",
@@ -201,12 +199,67 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_unknown", "unknown: no resource that lockmark measures was saturated",
              "未知：lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_pool",
-             "the connection pool: attempts spent {} % of their time waiting for one of {} "
-             "connections. Raise the size in connections=pool(SIZE)",
-             "连接池：尝试有 {} % 的时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
+             "the connection pool: {} % of the wait was for one of its {} connections. Raise the "
+             "size in connections=pool(SIZE)",
+             "连接池：{} % 的等待时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
     sentence{"bottleneck_clients",
              "too few clients: nothing was saturated with {}. Raise --clients for more TPS",
              "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
+    sentence{"bottleneck_overloaded_key",
+             "a hot key: the hottest key needs {}/s, and its holds allow {}/s. Split that key or "
+             "hold it for less time",
+             "热点键：最热的键需要 {}/s，而其持有时间只允许 {}/s。请拆分该键或缩短持有时间"},
+    sentence{"bottleneck_waiters_in_pool",
+             "a hot key: the waiters for {} occupied the pool of {} connections, so attempts on "
+             "free keys queued too. Use more keys or shorter holds",
+             "热点键：等待 {} 的客户端占满了 {} 个连接的连接池，因此空闲键上的尝试也在排队。"
+             "请增加键的数量或缩短持有时间"},
+    sentence{"bottleneck_sleeping_waiters",
+             "waiters retry late: keys were free for {} % of the time in which they were wanted, "
+             "while their waiters slept for {} between tries. Shorten the job's retry delay",
+             "等待者重试过晚：键在被需要的时间里有 {} % 空闲，而等待者在两次尝试之间休眠 {}。"
+             "请缩短作业的重试间隔",
+             finding_type::late_retry},
+    sentence{"bottleneck_clients_rate",
+             "too few clients: {} cannot deliver this rate. Use --clients {}",
+             "客户端过少：{} 个无法达到该速率。请使用 --clients {}"},
+    sentence{"bottleneck_chosen_clients",
+             "too few clients: lockmark chose {}, and {} % of the attempts waited for one. Use "
+             "--clients {}",
+             "客户端过少：lockmark 选择了 {} 个，{} % 的尝试在等待客户端。请使用 --clients {}"},
+    sentence{"too_few_clients_for_key",
+             "the load was not delivered: the hottest key needs {}/s and allows {}/s, and the "
+             "clients were too few even for the other keys; --clients {} would serve those",
+             "负载未达到：最热的键需要 {}/s 而只允许 {}/s，且客户端即使对其他键也不够；"
+             "--clients {} 可满足其他键",
+             finding_type::too_few_clients},
+    sentence{"bottleneck_passing_stall",
+             "one passing stall: no lock was granted for {} s, from {} s, and then every attempt "
+             "was served",
+             "一次短暂的停顿：{} s 内未授予任何锁，始于 {} s，之后所有尝试均得到处理"},
+    sentence{"bottleneck_server_outage",
+             "an outage of one server: no lock was granted for {} s, from {} s, and {} errors "
+             "name only {}",
+             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，{} 个错误只指向 {}"},
+    sentence{"bottleneck_failing_server",
+             "one server, {}: {} of the {} errors name it, such as: {}",
+             "单台服务器 {}：{}/{} 个错误指向它，例如：{}"},
+    sentence{"bottleneck_slow_server",
+             "one server, {}: its clients' calls took {} on average, and at most {} on the other "
+             "servers",
+             "单台服务器 {}：其客户端的调用平均耗时 {}，而其他服务器上最多 {}"},
+    sentence{"unserved_server",
+             "the clients connected to {} got no lock from {} s to {} s, unlike those of the "
+             "other servers",
+             "连接到 {} 的客户端从 {} s 到 {} s 未获得锁，其他服务器的客户端则正常"},
+    sentence{"starved_writers",
+             "writers starved: {} of {} got the lock, and they waited {} at the median, while "
+             "readers waited {}",
+             "写者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而读者只等待 {}"},
+    sentence{"starved_readers",
+             "readers starved: {} of {} got the lock, and they waited {} at the median, while "
+             "writers waited {}",
+             "读者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而写者只等待 {}"},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",

@@ -34,6 +34,11 @@ struct distribution {
   // True if every sample is zero, so no timer is needed.
   bool always_zero() const { return kind == shape::constant && first == duration::zero(); }
 
+  double mean_s() const {
+    if (kind == shape::uniform) return to_seconds(first + second) / 2;
+    return to_seconds(first) * std::exp(sigma * sigma / 2);
+  }
+
   // At least zero. Tails are cut at one hour or at the largest parameter, whichever is longer: a
   // run is bounded in time, and a count of nanoseconds can overflow.
   template <generator G>

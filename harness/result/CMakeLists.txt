@@ -11,7 +11,7 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
     load_causes.cpp recoveries.cpp server_causes.cpp standby.cpp time_account.cpp
     unserved_findings.cpp
     verdict_json.cpp wait_analysis.cpp waits_json.cpp writes.cpp
-    loss_causes.cpp
+    client_queue.cpp loss_causes.cpp nodes.cpp outages.cpp
   USES lm_measure lm_verdict nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE build_info.cpp)
 add_dependencies(lm_result lm_revision)

@@ -19,8 +19,6 @@ json operation_json(const result& r, const config::operation& o, const operation
   }
   const auto successful = r.job.writes() ? totals.writes.successful() : n[counter::granted];
   const auto completed = successful - totals.writes[write_ending::sold_out];
-  const stats::attempts responses{
-      totals.response, static_cast<std::int64_t>(n.due() - n[counter::granted]), &totals.failed};
   return {{"name", o.name},
           {"share", o.share},
           {"keys_per_attempt", o.keys_per_attempt},
@@ -29,8 +27,8 @@ json operation_json(const result& r, const config::operation& o, const operation
           {"success_rate", ratio(static_cast<double>(successful), static_cast<double>(n.due()))},
           {"tps", ratio(static_cast<double>(completed), selling_time_s(r))},
           {"samples", n.attempts()},
-          {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed,
-                                         totals.longest_uncounted)}};
+          {"response", over_all_attempts(totals.responses(), stats::interval_bootstrap{},
+                                         r.job.seed, totals.longest_uncounted)}};
 }
 
 }  // namespace
@@ -43,6 +41,19 @@ json operations_section(const result& r) {
     const std::size_t n = all.size();
     all.push_back(
         operation_json(r, o, n < r.totals.operations.size() ? r.totals.operations[n] : none));
+  }
+  return all;
+}
+
+json roles_section(const result& r) {
+  json all = json::array();
+  for (std::size_t n = r.totals.roles.size(); n-- > 0;) {
+    config::operation role = config::operations_of(r.job).front();
+    role.name = n == 1 ? "readers" : "writers";
+    if (!r.job.operations.empty()) role.name = "all " + role.name;  // no operation has such a name
+    role.share = n == 1 ? r.job.read_share : 1 - r.job.read_share;
+    role.wait = r.job.shortest_wait();
+    all.push_back(operation_json(r, role, r.totals.roles[n]));
   }
   return all;
 }

@@ -1,10 +1,7 @@
 #include "harness/result/bottleneck.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "harness/result/phrases.hpp"
 #include "harness/result/server_causes.hpp"
 #include "harness/result/writes.hpp"
 
@@ -16,28 +13,29 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   using waits::part;
   const waits::split slowest = r.found.waits.slowest();
   const auto p99_ns = static_cast<double>(r.self.reported_p99_ns);
-  const double usual_ns =
-      std::max(slow_tail_ns, slow_tail_factor / 2 * static_cast<double>(r.self.reported_p50_ns));
+  const double usual_ns = std::max(
+      slow_tail_ns, most_share * slow_tail_factor * static_cast<double>(r.self.reported_p50_ns));
   if (p99_ns < usual_ns || slowest.attempts <= 1 || has_harmful_faults(r.job)) return std::nullopt;
   const auto stall = find_server_stall(r, analysis);
   const bool fits_stall =
-      stall && 2 * stall->each_ns >= p99_ns && 2 * stall->why.ns >= slowest.attempts * p99_ns;
+      stall && is_most(stall->each_ns, p99_ns) && is_most(stall->why.ns, slowest.attempts * p99_ns);
   const double host_ns = r.verdict.range.stalls_ns + r.verdict.range.backlog_ns;
-  if (fits_stall && 2 * static_cast<double>(r.hiccup.max_ns()) < stall->each_ns) return stall->why;
+  if (fits_stall && !is_most(r.hiccup.max_ns(), stall->each_ns)) return stall->why;
   const auto lag_ns = static_cast<double>(
       std::max(r.totals[series::timer_lag].max_ns(), r.totals[series::loop_lag].max_ns()));
-  if (2 * host_ns >= p99_ns &&
-      2 * lag_ns >= std::min(p99_ns, static_cast<double>(r.hiccup.max_ns())) &&
-      2 * r.verdict.range.best_ns.at(noise::p99_index).value_or(p99_ns) < p99_ns) {
+  if (is_most(host_ns, p99_ns) &&
+      is_most(lag_ns, std::min(p99_ns, static_cast<double>(r.hiccup.max_ns()))) &&
+      !is_most(r.verdict.range.best_ns.at(noise::p99_index).value_or(p99_ns), p99_ns)) {
     return cause{cause_kind::load_generator,
                  {r.verdict.is_own_limit ? "bottleneck_generator" : "bottleneck_host_stalls", {}}};
   }
-  if (slowest.share(part::queued) >= 0.5) return std::nullopt;  // a consequence of other waits
+  if (slowest.share(part::queued) >= most_share)
+    return std::nullopt;  // a consequence of other waits
   if (slowest[part::held] >= slowest[part::free] + slowest[part::releasing]) {
     return cause{cause_kind::hot_key, {"tail_behind_holders", {}}};
   }
   std::optional<cause> stalled = analysis.stalled_calls();
-  if (stalled && 2 * stalled->ns >= slowest[part::free]) return stalled;
+  if (stalled && is_most(stalled->ns, slowest[part::free])) return stalled;
   return analysis.late_wake_up();
 }
 
@@ -56,12 +54,9 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   found.is_in_requests =
       found.kind == cause_kind::slow_acquire || found.kind == cause_kind::slow_release ||
       (found.kind == cause_kind::late_wake && !found.advice.is(finding_type::late_retry));
-  if (found.kind == cause_kind::clients &&
-      has_finding(r.verdict.reasons, finding_type::waited_for_client) &&
-      !has_harmful_faults(r.job)) {
-    found.advice = {"bottleneck_clients_queued",
-                    {fmt::format("{:.3g}", 100 * r.self.queued_share)}};
-  }
+  // The lock's own queue is then shorter than its users would make it.
+  if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients)
+    std::swap<cause>(found, *found.second);
   const std::optional<cause> tail = cause_of_tail(r, waits);
   const auto covers_tail = [&tail](const cause& c) {
     const bool is_alike =

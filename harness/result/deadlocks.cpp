@@ -43,8 +43,9 @@ std::optional<cause> blocked_inserts(const result& r) {
   const bool may_lock_gaps =
       found_in(r.job.options, "rows") == "on_demand" && !r.isolation().starts_with("read_");
   const std::uint64_t timed_out = r.totals.counts[counter::refused_deadline];
-  if (!may_lock_gaps || timed_out == 0 || 100 * timed_out < r.attempts()) return std::nullopt;
-  if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < 0.5)
+  if (!may_lock_gaps || timed_out == 0 || !reaches_tail(timed_out, r.attempts()))
+    return std::nullopt;
+  if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < most_share)
     return std::nullopt;
   const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
   return cause{cause_kind::deadlock, {"bottleneck_gap_locks", {whole_percent(share)}}};
@@ -52,7 +53,6 @@ std::optional<cause> blocked_inserts(const result& r) {
 
 // A shared server also counts the deadlocks of other programs, so the run must show an effect.
 std::optional<cause> counted_by_server(const result& r) {
-  constexpr std::uint64_t fewest = 3;
   std::uint64_t deadlocks = 0;
   for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
   const auto names_one = [](const error_counts::entry& e) {
@@ -60,7 +60,8 @@ std::optional<cause> counted_by_server(const result& r) {
   };
   const bool was_noticed = std::ranges::any_of(r.totals.errors.texts, names_one) ||
                            std::ranges::any_of(r.logged_errors.texts, names_one);
-  const bool are_frequent = deadlocks >= fewest && 100 * deadlocks >= r.grants_in_all;
+  const bool are_frequent =
+      deadlocks >= fewest_failures && reaches_tail(deadlocks, r.grants_in_all);
   if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
   return cause{cause_kind::deadlock, {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
 }
@@ -105,7 +106,8 @@ std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
   const std::uint64_t timed_out = std::min(deadlocks, r.totals.counts[counter::refused_deadline]);
   const double lost_ns =
       2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());
-  if (100 * deadlocks < r.attempts() && 10 * lost_ns < busy_ns) return std::nullopt;
+  if (!reaches_tail(deadlocks, r.attempts()) && is_negligible(lost_ns, busy_ns))
+    return std::nullopt;
   return cause{cause_kind::deadlock, {"bottleneck_deadlocked", {fmt::to_string(deadlocks)}}};
 }
 
@@ -114,7 +116,7 @@ std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
 std::optional<cause> find_starved_holders(const result& r) {
   const auto waited_ns = static_cast<double>(r.totals.work_pool_wait_ns);
   const auto held_ns = static_cast<double>(r.totals[series::hold].sum_ns());
-  const bool is_notable = waited_ns > held_ns && 10 * waited_ns > static_cast<double>(r.window_ns);
+  const bool is_notable = waited_ns > held_ns && !is_negligible(waited_ns, r.window_ns);
   if (r.job.work != work_pool::same || !is_notable) return std::nullopt;
   return cause{cause_kind::pool,
                {"bottleneck_second_connection",

@@ -12,13 +12,9 @@
 namespace lockmark::run {
 namespace {
 
-constexpr std::uint64_t min_many_errors = 3;
-constexpr double max_failed_share = 0.05;
-constexpr double max_failing_time_share = 0.5;
-
 // Each kind of call is judged separately, so that many good renewals cannot hide failed acquires.
 bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
-  return failed >= min_many_errors &&
+  return failed >= fewest_failures &&
          static_cast<double>(failed) >= max_failed_share * static_cast<double>(all);
 }
 
@@ -37,7 +33,7 @@ double outage_share(const result& r) {
 std::optional<message> lost_time(const result& r) {
   for (const auto& [id, share] : {std::pair{"failed_time", failing_time_share(r)},
                                   std::pair{"outage_with_errors", outage_share(r)}}) {
-    if (share <= max_failing_time_share) continue;
+    if (share <= most_share) continue;
     return message{id, {fmt::format("{:.0f}", 100 * std::min(1.0, share))}};
   }
   return hung_clients_of(r);
@@ -54,9 +50,6 @@ std::optional<message> hung_clients_of(const result& r) {
 error_verdict judge_errors(const result& r) {
   const tally& n = r.totals.counts;
   const error_counts& errors = r.totals.errors;
-  const auto failed_attempts = [](const tally& t) {
-    return t[counter::unavailable] + t[counter::doubt_deadline] + t[counter::doubt_lost];
-  };
   const auto failed_releases = [](const tally& t) {
     return t[counter::release_doubt] + t[counter::release_unavailable];
   };
@@ -68,22 +61,22 @@ error_verdict judge_errors(const result& r) {
   std::uint64_t failed_writes = writes[write_ending::failed] + writes[write_ending::in_doubt];
   if (r.rows.place != row_place::second_target)
     failed_writes -= std::min(failed_writes, failed_releases(n));
-  v.failed = failed_attempts(n) + failed_releases(n) + errors.failed_renewals + failed_writes;
+  v.failed = n.failed_attempts() + failed_releases(n) + errors.failed_renewals + failed_writes;
   v.operations = n.attempts() + ((r.job.writes() ? 2 : 1) * releases) + renewals;
   if (errors.texts.empty()) return v;
   const trouble own = unexcused_trouble(r);
   v.unexpected = !own.errors.texts.empty();
   failed_writes = std::min(failed_writes, own.errors.total());
   v.many = v.unexpected &&
-           (exceeds_failed_share(failed_attempts(own.counts),
-                                 n.attempts() - failed_attempts(n) + failed_attempts(own.counts)) ||
+           (exceeds_failed_share(own.counts.failed_attempts(), n.attempts() - n.failed_attempts() +
+                                                                   own.counts.failed_attempts()) ||
             exceeds_failed_share(failed_releases(own.counts), releases) ||
             exceeds_failed_share(own.errors.failed_renewals, renewals) ||
             exceeds_failed_share(failed_writes, releases) || lost_time(r).has_value());
   const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
   const std::string count = fmt::to_string(top.count);
   if (v.many && v.failed > 0) {
-    const std::uint64_t failed = failed_attempts(own.counts) + failed_releases(own.counts) +
+    const std::uint64_t failed = own.counts.failed_attempts() + failed_releases(own.counts) +
                                  own.errors.failed_renewals + failed_writes;
     v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
                         {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};

@@ -1,10 +1,9 @@
-// Causes of a slow run that show as failures: hangs, logged errors and outages.
+// Causes of a slow run that show as failures: hangs, errors, refusals and starvation.
 #pragma once
 
 #include <optional>
 
 #include "harness/result/result.hpp"
-#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 
@@ -20,8 +19,7 @@ bool client_hangs(const result& r);
 // Each returns nothing unless the evidence shows this cause.
 std::optional<cause> find_logged_errors(const result& r);
 std::optional<cause> find_refusals(const result& r);
-// Also estimates the time that it cost.
-std::optional<cause> find_outage(const result& r, const wait_analysis& waits);
+std::optional<cause> find_starved_role(const result& r);
 
 // Keys that stayed locked until their lease expired.
 std::optional<cause> find_leak(const result& r);

@@ -57,6 +57,7 @@ json late_grants_section(const result& r);
 
 // Defined in attempts_json.cpp.
 json operations_section(const result& r);
+json roles_section(const result& r);
 json burst_section(const result& r);
 json writes_section(const result& r);
 json standby_section(const result& r);

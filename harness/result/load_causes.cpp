@@ -27,20 +27,14 @@ cause too_few_clients(const result& r) {
           resource::clients};
 }
 
-bool calls_slow_each_other(const wait_analysis& waits) {
-  constexpr double tolerated_ratio = 1.5;
-  constexpr double tolerated_ns = 2e5;
-  const std::optional<double> lone_ns = waits.lone_acquire_ns();
-  return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + tolerated_ns;
-}
-
 // Something that lockmark cannot see makes the calls queue, even if the server's CPU is idle.
 bool calls_queue(const result& r, const wait_analysis& waits) {
   const std::optional<double> lone_ns = waits.lone_acquire_ns();
   const double usual_ns =
       std::min(waits.loaded_acquire_ns(),
                static_cast<double>(r.totals[series::service].value_at_quantile(0.5)));
-  return lone_ns && usual_ns >= std::max(static_cast<double>(slow_call.count()), 3 * *lone_ns) &&
+  return lone_ns &&
+         usual_ns >= std::max(static_cast<double>(slow_call.count()), clear_factor * *lone_ns) &&
          !has_finding(r.verdict.reasons, finding_type::starved);
 }
 
@@ -55,8 +49,6 @@ std::size_t unserved_clients(const result& r) {
 
 // More clients add throughput only if the present ones do not slow each other down.
 bool has_room_for_clients(const result& r, const wait_analysis& waits) {
-  constexpr double negligible_share = 0.1;
-  constexpr double idle_cpu_share = 0.5;
   if (r.job.clients_in_all() == 1 || waits.call_share() < negligible_share) return true;
   if (calls_queue(r, waits)) return false;
   const double calls_in_progress =
@@ -64,8 +56,7 @@ bool has_room_for_clients(const result& r, const wait_analysis& waits) {
   if (calls_in_progress < 1) return true;
   if (waits.lone_acquire_ns() && !calls_slow_each_other(waits)) return true;
   // The CPU use of an external client is unknown.
-  return !r.client && server_cpu_share(r).value_or(1) < idle_cpu_share &&
-         r.busiest_worker < idle_cpu_share;
+  return !r.client && server_cpu_share(r).value_or(1) < most_share && r.busiest_worker < most_share;
 }
 
 double share_not_granted(const result& r) {
@@ -76,8 +67,7 @@ double share_not_granted(const result& r) {
 
 // An overloaded lock drops attempts, which needs no other explanation.
 bool fails_without_overload(const result& r) {
-  constexpr double tolerated_share = 0.01;
-  return share_not_granted(r) >= tolerated_share && !r.verdict.saturated;
+  return share_not_granted(r) >= tail_share && !r.verdict.saturated;
 }
 
 double thinking_share(const result& r, const wait_analysis& waits) {
@@ -106,20 +96,10 @@ std::optional<cause> shared_cpu(const result& r) {
 
 }  // namespace
 
-bool lacks_clients(const result& r) {
-  return r.verdict.saturated && r.self.least_clients > static_cast<double>(r.job.clients_in_all());
-}
-
-// The clients cannot deliver the rate. More of them may still find that the lock cannot take it.
-cause too_few_for_rate(const result& r, const wait_analysis& waits) {
-  const double lone_ns = waits.lone_acquire_ns().value_or(0);
-  if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count())) {
-    return too_few_clients(r);
-  }
-  return {cause_kind::clients,
-          {"bottleneck_clients_slow_down",
-           {rough_time(waits.loaded_acquire_ns()), rough_time(lone_ns)}},
-          resource::clients};
+bool calls_slow_each_other(const wait_analysis& waits) {
+  constexpr double tolerated_ratio = 1.5;
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + usual_stall_ns;
 }
 
 // Arrivals that are further apart than one turn at the lock meet only after a stall.
@@ -154,7 +134,7 @@ double key_utilization(const result& r) {
 std::optional<cause> refused_further_keys(const result& r) {
   const std::uint64_t refused = r.totals.counts[counter::refused_busy];
   if (r.found.waits.further_keys <= 0 || r.found.waits.contended <= 0 ||
-      10 * refused < r.attempts())
+      is_negligible(refused, r.attempts()))
     return std::nullopt;
   const double share = static_cast<double>(refused) / static_cast<double>(r.attempts());
   return cause{cause_kind::hot_key, {"bottleneck_gave_up", {whole_percent(share)}}, resource::keys};
@@ -163,7 +143,8 @@ std::optional<cause> refused_further_keys(const result& r) {
 std::optional<cause> unindexed_rows(const result& r) {
   if (found_in(r.job.options, "indexed") != "false" || r.client || r.job.key_count() == 1)
     return std::nullopt;
-  if (total_ns(r, series::service) < 2 * (total_ns(r, series::hold) + total_ns(r, series::release)))
+  if (is_most(total_ns(r, series::hold) + total_ns(r, series::release),
+              total_ns(r, series::service)))
     return std::nullopt;
   return cause{cause_kind::hot_key, {"bottleneck_unindexed", {}}, resource::keys};
 }
@@ -171,15 +152,15 @@ std::optional<cause> unindexed_rows(const result& r) {
 cause without_saturation(const result& r, const wait_analysis& waits) {
   const bool has_kept_up = r.job.arrives_by_rate() && !r.verdict.saturated;
   if (const auto failed = r.totals.writes.endings.unsuccessful();
-      100 * failed >= r.attempts() && failed > 0) {
+      reaches_tail(failed, r.attempts()) && failed > 0) {
     return {cause_kind::unknown, {"bottleneck_not_committed", {fmt::to_string(failed)}}};
   }
   if (fails_without_overload(r)) {
     return {has_kept_up ? cause_kind::none : cause_kind::unknown,
             {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};
   }
-  if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < 0.5 || r.job.burst > 0 ||
-                      r.job.clients_in_all() == 1)) {
+  if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < most_share ||
+                      r.job.burst > 0 || r.job.clients_in_all() == 1)) {
     const bool can_be_searched = r.job.work == work_pool::none && r.job.burst == 0;
     return {cause_kind::none,
             {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}},
@@ -210,8 +191,8 @@ bool mostly_thinks(const result& r, const wait_analysis& waits) {
   if (r.job.arrives_by_rate() || r.job.think.always_zero() || r.totals[series::hold].empty())
     return false;
   const double turn_ns = r.totals[series::hold].mean_ns() + waits.loaded_acquire_ns();
-  return thinking_share(r, waits) > 1 - idle_clients_share && !fails_without_overload(r) &&
-         busiest_key_share(r, turn_ns) < 0.5;
+  return thinking_share(r, waits) > 1 - negligible_share && !fails_without_overload(r) &&
+         busiest_key_share(r, turn_ns) < most_share;
 }
 
 // This is arithmetic, so it holds on any machine.

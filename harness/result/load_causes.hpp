@@ -7,9 +7,8 @@
 
 namespace lockmark::run {
 
-// Whether the clients could not deliver the rate even if the lock were as fast as without load.
-bool lacks_clients(const result& r);
-cause too_few_for_rate(const result& r, const wait_analysis& waits);
+// Whether an acquire of a free key takes longer under this load than alone.
+bool calls_slow_each_other(const wait_analysis& waits);
 
 // The share of the time in which all permits of all keys were in use. 0 if more clients bring more
 // keys, or if holders need not wait for each other.

@@ -47,6 +47,7 @@ struct unserved_finding {
   std::int64_t from_ns = 0;
   std::int64_t until_ns = 0;
   message summary{"", {}};
+  std::string server{};  // that its clients were connected to; may be empty
 };
 
 struct progress_verdict {

@@ -8,6 +8,7 @@
 #include "harness/config/connections.hpp"
 #include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
+#include "harness/result/failure_causes.hpp"
 #include "harness/result/json_values.hpp"
 #include "harness/result/load_causes.hpp"
 #include "harness/result/writes.hpp"
@@ -111,6 +112,8 @@ json verdict_section(const result& r) {
   j["untested"] = untested ? message_json(*untested) : json();
   j["violations"] = r.violations();
   j["cause"] = r.cluster.cause ? message_json(*r.cluster.cause) : json();
+  const std::optional<cause> starved = find_starved_role(r);
+  j["starved_role"] = starved ? message_json(starved->advice) : json();
   j["stuck"] = r.progress.stuck();
   j["progress"] = progress_section(r);
   j["unexcused"] = unexcused_section(r);
@@ -415,7 +418,7 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.22";
+  j["schema_version"] = "1.23";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -436,6 +439,7 @@ json to_json(const result& r) {
   j["stages"] = stages_section(r);
   j["trace"] = trace_section(r);
   j["operations"] = operations_section(r);
+  j["roles"] = roles_section(r);
   j["burst"] = burst_section(r);
   j["standby"] = standby_section(r);
   j["deadlocks"] = deadlocks_section(r);
@@ -452,6 +456,7 @@ json to_json(const result& r) {
   j["harness"] = harness_section(r);
   j["hosts"] = hosts_section(r);
   j["client"] = r.client ? client_section(*r.client) : json();
+  j["what_if"] = json();  // `lockmark run` adds it afterwards
   j["provenance"] = provenance_section(r);
   verdicts::add_conclusion(j, open_limits(r));
   return j;

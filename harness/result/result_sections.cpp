@@ -46,8 +46,12 @@ json worst_response(const result& r) {
 // Among many keys, most are granted too rarely to have an index of their own. The grants of each
 // client also include those of unchecked keys.
 double jain_of_run(const result& r) {
-  const bool many_keys = r.job.key_count() > check::max_dense_keys;
-  const bool by_key = !many_keys && !r.found.coverage.is_partial();
+  constexpr std::uint64_t fewest_grants_each = 20;  // chance then lowers the index by 0.05
+  const bool many_keys =
+      r.job.key_count() > 1 &&
+      r.found.grants / fewest_grants_each / r.job.clients_in_all() < r.job.key_count();
+  const bool by_key =
+      !many_keys && r.job.key_count() <= check::max_dense_keys && !r.found.coverage.is_partial();
   if (by_key || r.job.has_private_keys()) return r.found.fairness.jain_run();
   double sum = 0, squares = 0;
   for (const std::uint64_t grants : r.found.grants_by_client) {

@@ -18,7 +18,7 @@ bool is_unused_shard(const result& r, const std::string& source) {
   const auto own = r.server.find(prefix + source.substr(0, source.find(' ')));
   return own != r.server.end() && std::ranges::any_of(r.server, [&](const auto& other) {
            return other.first.starts_with(prefix) && other.second >= r.grants_in_all &&
-                  50 * own->second < r.grants_in_all;
+                  !reaches_tail(own->second / 2, r.grants_in_all);
          });
 }
 
@@ -55,7 +55,7 @@ double shortest_step_ns(const result& r) {
   const bool is_always_slow =
       static_cast<double>(r.totals[series::release].min_ns() - r.job.rtt.count()) >= usual_step_ns;
   return has_finding(r.verdict.reasons, finding_type::starved) && !is_always_slow
-             ? 2 * noise::time_slice_ns
+             ? noise::time_slice_ns / most_share
              : usual_step_ns;
 }
 
@@ -66,7 +66,7 @@ std::optional<cause> sampled_wait(const server_work& work, const result& r,
   // Far more than the clients waited in all is the time of another program with the same login.
   if (waited_ns < (is_of_others ? usual_stall_ns : shortest_step_ns(r)) *
                       static_cast<double>(r.attempts()) ||
-      waited_ns > 2 * times.total())
+      !is_most(times.total(), waited_ns))
     return std::nullopt;
   const double share = std::min(1.0, waited_ns / std::max(1.0, times.in_calls));
   return cause{cause_kind::server,
@@ -83,7 +83,7 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const double step_ns = 1e3 * static_cast<double>(work.each_us);
   const stats::histogram& releases = r.totals[series::release];
   // One step can serve a write of every client at once.
-  const bool are_enough = 2 * work.events * r.job.clients_in_all() >= r.grants_in_all;
+  const bool are_enough = is_most(work.events * r.job.clients_in_all(), r.grants_in_all);
   if (step_ns < shortest_step_ns(r) || releases.empty() || !are_enough) return std::nullopt;
   const double calls_ns = waits.times().in_calls;
   const double busy = std::min(1.0, time_share_of(work, r));
@@ -107,7 +107,7 @@ std::optional<cause> write_step(const server_work& work, const result& r,
       is_saturated ? 1 : explained_ns / (waits.loaded_acquire_ns() + releases.mean_ns());
   return cause{
       cause_kind::server,
-      {share * call_ns > 2 * step_ns ? "bottleneck_server_steps" : "bottleneck_server_step",
+      {!is_most(step_ns, share * call_ns) ? "bottleneck_server_steps" : "bottleneck_server_step",
        {work.name, rough_time(std::min(step_ns, call_ns)), rough_time(call_ns)}},
       is_saturated ? resource::server : resource::clients,
       share * calls_ns};
@@ -149,9 +149,9 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
   double highest_rank = 0;
   for (const server_work& work : r.server_did.work) {
     const double each_ns = 1e3 * static_cast<double>(work.each_us);
-    if (work.effect != work_effect::stalls_server || each_ns > 2 * longest_ns) continue;
+    if (work.effect != work_effect::stalls_server || !is_most(longest_ns, each_ns)) continue;
     if (is_unused_shard(r, work.server)) continue;
-    const double share = std::min(0.99, time_share_of(work, r));
+    const double share = std::min(1 - tail_share, time_share_of(work, r));
     const double waiting = std::min(static_cast<double>(r.job.clients_in_all()),
                                     attempts / window_ns * each_ns / (1 - share));
     const waits::split slow = waits.slower_than(each_ns / slow_tail_factor);
@@ -162,7 +162,8 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
                             (each_ns >= usual_step_ns && share >= named_wait_share) ||
                             cost_ns >= usual_stall_ns * attempts;
     // Two reports may describe the same work. The one that names its sender is more useful.
-    const double rank = work.kind == work_kind::other_clients ? 1.5 * cost_ns : cost_ns;
+    const double rank =
+        work.kind == work_kind::other_clients ? (1 + most_share) * cost_ns : cost_ns;
     if (!is_notable || rank <= highest_rank) continue;
     highest_rank = rank;
     const message what{stall_sentence(work, r),
@@ -202,7 +203,7 @@ std::vector<message> server_costs(const result& r) {
   const double commands = r.client ? server_commands(r) : static_cast<double>(r.sent.commands);
   if (r.grants_in_all > 0 && commands >= many_commands_per_grant * grants &&
       !has_harmful_faults(r.job)) {
-    const bool polls = r.totals.counts[counter::tries] > 2 * r.attempts();
+    const bool polls = !is_most(r.attempts(), r.totals.counts[counter::tries]);
     costs.push_back(
         {polls ? "cost_polling" : "cost_commands",
          {fmt::format("{:.0f}", commands / grants),

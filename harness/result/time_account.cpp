@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "harness/base/invariant.hpp"
+#include "harness/result/client_queue.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/failure_causes.hpp"
 #include "harness/result/load_causes.hpp"
+#include "harness/result/nodes.hpp"
+#include "harness/result/outages.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/server_causes.hpp"
 #include "harness/result/writes.hpp"
@@ -28,9 +31,15 @@ double take_from(time_parts parts, double ns = HUGE_VAL) {
   return taken_ns;
 }
 
+constexpr std::size_t most_named = 2;
+
+bool is_failure(const cause& c) {
+  return c.kind >= cause_kind::deadlock;
+}
+
 // A defect matters more than the ordinary queuing beside it, so it is named first.
 bool is_defect(const cause& c) {
-  return c.kind >= cause_kind::deadlock || c.kind == cause_kind::late_wake;
+  return is_failure(c) || c.kind == cause_kind::late_wake;
 }
 
 class accountant {
@@ -43,16 +52,24 @@ class accountant {
     book_handoffs();
     book_calls();
     book_writes();
+    book_pool();
     book_queues();
     std::vector<cause>& all = account_.causes;
     account_.waited_ns += left_.total();
     std::ranges::stable_sort(all, std::greater{}, &cause::ns);
     std::vector<cause>& named = account_.named;
     for (const cause& c : all) {
-      if (named.size() == 2 || c.ns < named_wait_share * account_.waited_ns) break;
-      if (named.empty() || is_defect(c) || 2 * c.ns >= named.front().ns) named.push_back(c);
+      if (named.size() == most_named || c.ns < named_wait_share * account_.waited_ns) break;
+      if (named.empty() || is_defect(c) || is_most(c.ns, named.front().ns)) named.push_back(c);
     }
     std::ranges::stable_partition(named, is_defect);
+    // It limits the load whatever else does.
+    if (const auto key = find_overloaded_key(r_);
+        key && r_.job.key_count() > 1 && std::ranges::none_of(named, is_failure)) {
+      std::erase_if(named, [](const cause& c) { return c.advice.is(finding_type::key_queue); });
+      named.insert(named.begin(), *key);
+      named.resize(std::min(named.size(), most_named));
+    }
     if (named.empty()) named.push_back(without_saturation(r_, waits_));
     return std::move(account_);
   }
@@ -87,6 +104,9 @@ class accountant {
     return take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls}, ns);
   }
 
+  double all_calls_ns() const { return left_.behind_releases + left_.in_handoffs + left_.in_calls; }
+  double own_calls_ns() const { return std::max(1.0, waits_.times().in_calls); }
+
   void book_stalls() {
     const double stalled =
         std::max(r_.self.frozen.share, noise::share_above(&r_.hiccup, noise::time_slice_ns));
@@ -96,7 +116,7 @@ class accountant {
       const double backlog_ns = late_ns * range.backlog_ns / std::max(1.0, range.stalls_ns);
       // Clients that hardly wait are limited by their own holds, on a quiet host too.
       const bool mostly_holds = !r_.job.arrives_by_rate() &&
-                                late_ns + left_.total() < idle_clients_share * sum_of(series::hold);
+                                late_ns + left_.total() < negligible_share * sum_of(series::hold);
       const double ns = late_ns + take_any((stalled * left_.total()) + backlog_ns);
       // Otherwise the stalls reached only the tail, and the rest of the time shows the lock.
       if ((range.changes_answer && !mostly_holds) || r_.verdict.saturated) {
@@ -107,12 +127,13 @@ class accountant {
       book(stall->why,
            take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
                      stall->why.ns));
-      is_gap_explained_ = 3 * stall->each_ns >= static_cast<double>(r_.found.longest_gap_ns);
+      is_gap_explained_ =
+          clear_factor * stall->each_ns >= static_cast<double>(r_.found.longest_gap_ns);
     }
     for (const cause& step : steps_) {
       is_gap_explained_ =
           is_gap_explained_ ||
-          (2 * step.ns >= left_.in_calls && !has_harmful_faults(r_.job) &&
+          (is_most(step.ns, left_.in_calls) && !has_harmful_faults(r_.job) &&
            r_.totals.counts.not_granted() == 0) ||
           (step.limit == resource::stalls && step.ns >= named_wait_share * left_.in_calls);
     }
@@ -137,9 +158,12 @@ class accountant {
         outage && !is_explained && !is_gap_explained_) {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     }
-    for (const auto& failure : {find_logged_errors(r_), refused_further_keys(r_),
-                                unindexed_rows(r_), oversized_burst(r_), find_refusals(r_)})
+    for (const auto& failure :
+         {find_server_errors(r_), find_starved_role(r_), find_logged_errors(r_),
+          refused_further_keys(r_), unindexed_rows(r_), oversized_burst(r_), find_refusals(r_)})
       book_rest(failure);
+    if (const auto slow = find_slow_server(r_, waits_))
+      book_on_keys(*slow, take_calls(slow->ns * all_calls_ns() / own_calls_ns()));
     if (const auto pool = waits_.hidden_pool()) book_on_keys(*pool, take_calls(pool->ns));
   }
 
@@ -149,9 +173,10 @@ class accountant {
     // A waiter that lacks a core also wakes late.
     const waits::profile& p = r_.found.waits;
     if (has(finding_type::starved) && r_.lock_has.has(feature::server_wait) &&
-        p.handoff_ns < 2 * noise::time_slice_ns * p.handoffs)
+        is_most(noise::time_slice_ns * p.handoffs, p.handoff_ns))
       return;
-    const double ns = take_from({&left_.in_handoffs});
+    double ns = take_from({&left_.in_handoffs});
+    ns += take_from({&left_.behind_holders}, late->ns - ns);
     if (queues_for_keys_) return book(*late, ns);
     account_.waited_ns += ns;
   }
@@ -160,21 +185,20 @@ class accountant {
     if (const auto stalled = waits_.stalled_calls()) {
       double known_ns = 0;
       for (const cause& c : account_.causes) known_ns += c.kind == cause_kind::server ? c.ns : 0;
-      if (2 * known_ns < stalled->ns) book(*stalled, take_calls(stalled->ns - known_ns));
+      if (!is_most(known_ns, stalled->ns)) book(*stalled, take_calls(stalled->ns - known_ns));
     }
   }
 
   void book_calls() {
     if (const auto hot = find_hot_row(r_)) return book(*hot, take_calls());
-    const double own_ns = std::max(1.0, waits_.times().in_calls);
-    const double all_ns = left_.behind_releases + left_.in_handoffs + left_.in_calls;
+    const double all_ns = all_calls_ns();
     double explained_ns = 0;
     for (const cause& step : steps_) {
-      const double ns = take_calls(step.ns / own_ns * all_ns);
+      const double ns = take_calls(step.ns / own_calls_ns() * all_ns);
       explained_ns += ns;
       book_on_keys(step, ns);
     }
-    if (2 * explained_ns > all_ns) return;
+    if (explained_ns > most_share * all_ns) return;
     std::optional<cause> slow = waits_.slow_call();
     const auto& writes = r_.totals.writes.calls;
     if (!slow && !queues_for_keys_ && r_.rows.place != row_place::second_target && writes &&
@@ -195,7 +219,7 @@ class accountant {
     if (queues_for_keys_) {
       slow->advice = {
           "bottleneck_slow_on_hot_key",
-          {whole_percent(waits_.key_share()), rough_time(waits_.lone_acquire_ns().value_or(0)),
+          {waits_.percent_behind_holders(), rough_time(waits_.lone_acquire_ns().value_or(0)),
            rough_time(waits_.lone_release_ns().value_or(0))}};
     }
     book_on_keys(*slow, take_calls());
@@ -204,9 +228,11 @@ class accountant {
   // Threads that wait for a core look like a slow server, and keep their keys and connections
   // longer. The job's own hold time and network delay are the same on any machine.
   void book_starvation() {
-    // A thread waits for a core for a few time slices at most.
-    if (static_cast<double>(r_.self.reported_p99_ns) > 20 * noise::time_slice_ns) book_pauses();
-    if (sum_of(series::hold) > 2 * sum_of(series::release) || mostly_thinks(r_, waits_)) return;
+    if (static_cast<double>(r_.self.reported_p99_ns) >
+        most_slices_for_a_core * noise::time_slice_ns)
+      book_pauses();
+    if (!is_most(sum_of(series::release), sum_of(series::hold)) || mostly_thinks(r_, waits_))
+      return;
     book(starved_machine(r_), r_.job.rtt == duration{} ? take_any() : take_calls());
   }
 
@@ -223,13 +249,26 @@ class accountant {
       book_on_keys(*slow, slow->ns);
   }
 
+  // A larger pool does not help if the waiters for busy keys would fill that one too.
+  void book_pool() {
+    if (waits_.pool_share() < notable_queue_share) return;
+    const std::string size = fmt::to_string(r_.job.connections.pool_size);
+    const waits::split all = r_.found.waits.all();
+    const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
+    const bool is_full_of_waiters = r_.lock_has.has(feature::server_wait) &&
+                                    with_connection_ns > sum_of(series::hold) + left_.in_calls;
+    const std::string key = waits_.hottest_key();
+    book(is_full_of_waiters
+             ? cause{cause_kind::hot_key,
+                     {"bottleneck_waiters_in_pool", {key.empty() ? "busy keys" : key, size}},
+                     resource::keys}
+             : cause{cause_kind::pool,
+                     {"bottleneck_pool", {waits_.percent_in_pool(), size}},
+                     resource::pool},
+         take_from({&left_.in_pool}));
+  }
+
   void book_queues() {
-    if (waits_.pool_share() >= notable_queue_share) {
-      const message why{
-          "bottleneck_pool",
-          {whole_percent(waits_.pool_share()), fmt::to_string(r_.job.connections.pool_size)}};
-      book({cause_kind::pool, why, resource::pool}, take_from({&left_.in_pool}));
-    }
     const time_parts for_keys{&left_.behind_holders, &left_.behind_releases, &left_.in_handoffs};
     const bool are_keys_full = key_utilization(r_) >= full_key_share;
     if (queues_for_keys_) {
@@ -240,14 +279,12 @@ class accountant {
             resource::keys},
            sum_of(series::hold) + take_from(for_keys));
     }
-    // Any other backlog is a consequence of the causes above. A dropped arrival would have waited
-    // for at least one attempt.
-    if (!lacks_clients(r_) || are_keys_full ||
-        std::ranges::any_of(account_.causes,
-                            [](const cause& c) { return c.kind >= cause_kind::deadlock; }))
-      return;
-    book(too_few_for_rate(r_, waits_),
-         sum_of(series::queue_lag) + sum_of(series::timer_lag) + waits_.busy_ns() + 1);
+    // Any other backlog is a consequence of the causes above.
+    const auto interrupts = [this](const cause& c) {
+      return is_failure(c) || (c.limit >= resource::load_generator && !lacks_clients(r_));
+    };
+    if (are_keys_full || std::ranges::any_of(account_.causes, interrupts)) return;
+    if (const auto clients = find_client_limit(r_, waits_)) book(*clients, clients->ns);
   }
 
   const result& r_;
@@ -267,17 +304,17 @@ std::optional<cause> cause_without_account(const result& r) {
         cause{cause_kind::unknown, {"bottleneck_burst_with_fault", {}}});
   }
   // The clients may have spent the whole window on the backlog of the warm-up.
-  if (r.grants_in_all > 0 && lacks_clients(r)) return too_few_for_rate(r, wait_analysis(r));
+  if (r.grants_in_all > 0 && lacks_clients(r)) return find_client_limit(r, wait_analysis(r));
   return find_deadlocks(r, 0);
 }
 
 }  // namespace
 
 std::string_view name_of(cause_kind kind) {
-  constexpr std::array names{
-      "none",           "unknown",      "clients", "hot_key",     "late_wake",
-      "slow_acquire",   "slow_release", "pool",    "hidden_pool", "server",
-      "load_generator", "deadlock",     "errors",  "outage",      "hang"};
+  constexpr std::array names{"none",        "unknown",      "clients",        "hot_key",
+                             "late_wake",   "slow_acquire", "slow_release",   "pool",
+                             "hidden_pool", "server",       "load_generator", "deadlock",
+                             "starvation",  "errors",       "outage",         "hang"};
   return names.at(static_cast<std::size_t>(kind));
 }
 

@@ -8,6 +8,9 @@
 
 #include "harness/base/invariant.hpp"
 #include "harness/result/excuses.hpp"
+#include "harness/result/nodes.hpp"
+#include "harness/result/outages.hpp"
+#include "harness/result/phrases.hpp"
 #include "harness/result/recoveries.hpp"
 
 namespace lockmark::run {
@@ -159,8 +162,11 @@ class interval_judge {
   }
 
   std::int64_t expiry_error_ns(const unserved_interval& i) const {
-    return std::min(run_.job.lease.count() / 10, check::least_leaked_ns) +
-           rules_.ordinary_delay().count() + (3 * std::max(i.latency_ns, usual_release_ns_));
+    const auto drift_ns =
+        std::llround(negligible_share * static_cast<double>(run_.job.lease.count()));
+    return std::min<std::int64_t>(drift_ns, check::least_leaked_ns) +
+           rules_.ordinary_delay().count() +
+           (check::calls_per_expiry * std::max(i.latency_ns, usual_release_ns_));
   }
 
   bool may_be_leaked(const unserved_interval& i) const {
@@ -185,21 +191,26 @@ class interval_judge {
         (is_client ? rules_.expiry() : rules_.abandoned_for(i.stray_ns != 0)).count();
     // An outage is reported even if a failed call explains it, unless a fault explains that call.
     bool excuses_doubt = i.scope != unserved_scope::all;
-    for (excuse e : faults_) {
-      const bool fails_calls = !is_mild(duration{e.delay_ns}, run_.job);
+    for (const excuse& fault : faults_) {
+      const bool is_delay = fault.delay_ns > 0;
+      const bool fails_calls = !is_mild(duration{fault.delay_ns}, run_.job);
+      const std::int64_t settled_ns =
+          fault.until_ns + (is_delay ? fault.delay_ns : check::reconnect_ns);
+      excuses_doubt |=
+          fails_calls && i.doubt_from_ns <= settled_ns && i.doubt_until_ns >= fault.from_ns;
       // Until its next grant, a key may be locked by a release that a server's fault undid, or by
       // an acquire that a fault held back.
-      const bool may_be_undone = !e.participant && e.delay_ns == 0 && i.granted_ns <= e.until_ns;
-      e.until_ns += e.delay_ns > 0 ? e.delay_ns : check::reconnect_ns;
-      excuses_doubt |=
-          fails_calls && i.doubt_from_ns <= e.until_ns && i.doubt_until_ns >= e.from_ns;
-      const bool may_be_late = fails_calls && i.stray_ns >= e.from_ns && i.granted_ns <= e.until_ns;
-      if (awaits_expiry && (may_be_undone || may_be_late)) e.until_ns += expiry_ns;
-      if (e.delay_ns > 0 && !may_be_late) {
-        const std::int64_t handoff_ns = check::releases_per_handoff * e.delay_ns;
-        e.until_ns = std::min(e.until_ns, std::max(e.from_ns, i.from_ns) + handoff_ns);
-      }
-      if (e.blocks_keys && (may_be_late || concerns(e, i))) to.push_back(e);
+      const bool may_be_undone = !fault.participant && !is_delay && i.granted_ns <= fault.until_ns;
+      const bool may_be_late =
+          fails_calls && i.stray_ns >= fault.from_ns && i.granted_ns <= settled_ns;
+      if (!fault.blocks_keys || (!may_be_late && !concerns(fault, i))) continue;
+      const std::int64_t expired_ns =
+          settled_ns + (awaits_expiry && (may_be_undone || may_be_late) ? expiry_ns : 0);
+      // Otherwise a delay excuses one slow hand-off, however long it lasts.
+      const std::int64_t handed_off_ns =
+          std::max(fault.from_ns, i.from_ns) + (check::releases_per_handoff * fault.delay_ns);
+      to.push_back({fault.from_ns,
+                    is_delay && !may_be_late ? std::min(expired_ns, handed_off_ns) : expired_ns});
     }
     if (i.doubt_until_ns != 0 && excuses_doubt && awaits_expiry &&
         !(is_client && i.doubt_from_ns != 0)) {
@@ -216,19 +227,6 @@ class interval_judge {
   std::vector<excuse> stalls_;  // the pauses in the load that no fault caused
 };
 
-// The checks may have seen only some keys or one agent's clients, but the gaps cover every grant.
-bool is_no_outage(const result& r, const unserved_interval& i) {
-  const std::int64_t from_ns = std::max(i.from_ns, r.window_start_ns);
-  const std::int64_t until_ns = std::min(i.until_ns, r.window_start_ns + r.window_ns);
-  const auto contains_it = [=](const gap& g) {
-    return g.began_ns <= from_ns + check::prompt_ns &&
-           g.began_ns + g.length_ns >= until_ns - check::prompt_ns;
-  };
-  const bool is_partial = r.found.coverage.is_partial() || !r.hosts.empty();
-  return i.scope == unserved_scope::all && is_partial &&
-         std::ranges::none_of(r.found.gaps, contains_it);
-}
-
 std::vector<excuse> explained_by(const std::vector<unserved_finding>& found,
                                  const unserved_interval& i) {
   std::vector<excuse> all;
@@ -240,10 +238,11 @@ std::vector<excuse> explained_by(const std::vector<unserved_finding>& found,
   return all;
 }
 
+std::string seconds_text(const result& r, std::int64_t ns) {
+  return tenths_of_seconds(ns - r.window_start_ns);
+}
+
 unserved_finding finding_of(const result& r, const unserved_interval& i, bool is_leak) {
-  const auto seconds = [&r](std::int64_t ns) {
-    return fmt::format("{:.1f}", std::max(0.0, to_seconds(duration{ns - r.window_start_ns})));
-  };
   const auto make = [&](unserved_kind what, const char* id, std::optional<std::uint32_t> key,
                         std::optional<std::uint32_t> client) {
     message text{id, {}};
@@ -252,8 +251,17 @@ unserved_finding finding_of(const result& r, const unserved_interval& i, bool is
                      fmt::to_string(*client % r.job.clients)};
     }
     if (key) text.values.push_back(fmt::to_string(*key));
-    text.values.insert(text.values.end(), {seconds(i.from_ns), seconds(i.until_ns)});
-    return unserved_finding{what, key, client, i.from_ns, i.until_ns, std::move(text)};
+    text.values.insert(text.values.end(),
+                       {seconds_text(r, i.from_ns), seconds_text(r, i.until_ns)});
+    // A client that loses races for a key shows an unfair lock, and not a stalled server.
+    const bool may_be_stall = client && is_most(i.waited_ns, i.length_ns());
+    return unserved_finding{what,
+                            key,
+                            client,
+                            i.from_ns,
+                            i.until_ns,
+                            std::move(text),
+                            may_be_stall ? server_of(r, *client, i.from_ns) : ""};
   };
   using enum unserved_kind;
   if (is_leak) return make(leak, "unserved_leak", i.key, {});
@@ -261,6 +269,35 @@ unserved_finding finding_of(const result& r, const unserved_interval& i, bool is
   if (i.scope == unserved_scope::client) return make(starvation, "unserved_client", {}, i.client);
   if (i.has_many_clients) return make(blocked_key, "unserved_key", i.key, {});
   return make(starvation, "unserved_request", i.key, i.client);
+}
+
+// Replaces the findings of one period by one, if all that name a client have the same server.
+void merge_by_server(const result& r, std::vector<unserved_finding>& all) {
+  for (std::size_t n = 0; n < all.size(); ++n) {
+    unserved_finding merged = all[n];
+    const auto is_with_it = [first = all[n]](const unserved_finding& f) {
+      return f.what != unserved_kind::leak && f.what != unserved_kind::outage &&
+             f.from_ns < first.until_ns && first.from_ns < f.until_ns;
+    };
+    std::size_t witnesses = 0;
+    bool has_others = false;
+    for (const unserved_finding& f : all) {
+      if (!is_with_it(f) || !f.client) continue;
+      has_others = has_others || f.server != merged.server;
+      ++witnesses;
+      merged.from_ns = std::min(merged.from_ns, f.from_ns);
+      merged.until_ns = std::max(merged.until_ns, f.until_ns);
+    }
+    if (!merged.client || merged.server.empty() || has_others || witnesses < 2) continue;
+    merged.key = merged.client = std::nullopt;
+    merged.summary = {
+        "unserved_server",
+        {merged.server, seconds_text(r, merged.from_ns), seconds_text(r, merged.until_ns)}};
+    const auto first = std::ranges::find_if(all, is_with_it) - all.begin();
+    std::erase_if(all, is_with_it);
+    all.insert(all.begin() + first, std::move(merged));
+    n = static_cast<std::size_t>(first);
+  }
 }
 
 // The final probe continues the interval of a key that was not granted again during the load.
@@ -281,7 +318,9 @@ std::vector<unserved_interval> with_probes(const result& r) {
     open->waited_ns += probed.waited_ns;
     open->winner_waited = open->has_many_clients = true;
   }
-  std::erase_if(all, [&r](const unserved_interval& i) { return is_no_outage(r, i); });
+  std::erase_if(all, [&r](const unserved_interval& i) {
+    return i.scope == unserved_scope::all && !confirms_outage(r, i);
+  });
   return all;
 }
 
@@ -322,6 +361,7 @@ void judge_unserved(result& r, const progress_rules& rules) {
       verdict.unserved.push_back(finding_of(r, i, false));
     }
   }
+  merge_by_server(r, verdict.unserved);
   const auto is_long = [](const unserved_interval& i) { return i.length_ns() > least_unserved_ns; };
   if (verdict.unserved.empty() &&
       std::ranges::count_if(all, is_long) >= check::most_unserved_intervals) {

@@ -21,6 +21,7 @@ json progress_section(const result& r) {
     unserved.push_back({{"kind", kinds.at(static_cast<std::size_t>(f.what))},
                         {"key", f.key ? json(*f.key) : json()},
                         {"client", f.client ? json(*f.client) : json()},
+                        {"server", text(f.server)},
                         {"from_s", to_seconds(duration{f.from_ns - r.window_start_ns})},
                         {"until_s", to_seconds(duration{f.until_ns - r.window_start_ns})},
                         {"text", text_of(f.summary)},

@@ -44,14 +44,6 @@ bool releases_free_their_keys(const result& r) {
          n[counter::release_doubt] + n[counter::release_unavailable] == 0;
 }
 
-// Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
-bool retries_explain(const result& r, double first_tries, double wait_ns, double gap_ns) {
-  if (r.job.retry.kind == config::retry_policy::shape::none || r.job.max_retries == 0U)
-    return false;
-  const double retries = static_cast<double>(r.totals.counts[counter::tries]) - first_tries;
-  return 100 * retries > first_tries && gap_ns <= 2 * wait_ns / retries;
-}
-
 // An operation of a mix that keeps other operations waiting, far more than its share of the
 // attempts explains.
 std::optional<message> long_operation(const result& r) {
@@ -69,12 +61,12 @@ std::optional<message> long_operation(const result& r) {
     const double of_waits = held_ns[n] / all_ns;
     const double of_attempts =
         static_cast<double>(totals[n].counts.attempts()) / static_cast<double>(r.attempts());
-    if (of_waits < 0.4 || of_waits < 3 * of_attempts) continue;
+    if (of_waits < long_operation_share || of_waits < clear_factor * of_attempts) continue;
     double others_ns = 0;
     for (std::size_t other = 0; other < std::min(totals.size(), mix.size()); ++other) {
       if (other != n && mix[other].first_key == mix[n].first_key) others_ns += waited_ns(other);
     }
-    if (2 * others_ns < waited_ns(n)) continue;
+    if (!is_most(others_ns, waited_ns(n))) continue;
     return message{
         "bottleneck_long_operation",
         {mix[n].name, fmt::format("{:.2g}", 100 * of_attempts), whole_percent(of_waits)}};
@@ -149,14 +141,13 @@ waits::split wait_analysis::slower_than(double ns) const {
 // Most calls are fast, but some take far longer, although nobody has their key.
 std::optional<cause> wait_analysis::stalled_calls() const {
   const double usual_ns = std::max(lone_acquire_ns_.value_or(0), median_ns(r_, series::release));
-  const double acquire_ns =
-      2 * profile_.contended < sums_.attempts ? median_ns(r_, series::service) : 0;
+  const double acquire_ns = contended_share() < most_share ? median_ns(r_, series::service) : 0;
   const double threshold_ns =
-      std::max(2 * slow_tail_ns, slow_tail_factor * std::max(usual_ns, acquire_ns));
+      std::max(slow_tail_ns / most_share, slow_tail_factor * std::max(usual_ns, acquire_ns));
   const waits::split slow = slower_than(threshold_ns);
   double stalled_ns = std::max(0.0, slow[part::free] - (scale_ * profile_.handoff_ns));
   // Most of a slow acquire may have been spent behind a holder.
-  const bool were_acquires_slow = 2 * stalled_ns > slow[part::free] + slow[part::held];
+  const bool were_acquires_slow = stalled_ns > most_share * (slow[part::free] + slow[part::held]);
   auto longest_ns =
       static_cast<double>(were_acquires_slow ? r_.totals[series::service].max_ns() : 0);
   r_.totals[series::release].for_each_bucket(
@@ -166,8 +157,7 @@ std::optional<cause> wait_analysis::stalled_calls() const {
         longest_ns = std::max(longest_ns, static_cast<double>(from_ns));
       });
   if (stalled_ns <= 0 || longest_ns < threshold_ns || !r_.faults.empty()) return std::nullopt;
-  const auto host_ns = static_cast<double>(r_.hiccup.max_ns());
-  if (2 * host_ns > longest_ns) return std::nullopt;
+  if (is_most(r_.hiccup.max_ns(), longest_ns)) return std::nullopt;
   return cause{cause_kind::unknown,
                {"bottleneck_stalled_calls",
                 {rough_time(std::max(usual_ns, acquire_ns)), rough_time(longest_ns)}},
@@ -175,10 +165,26 @@ std::optional<cause> wait_analysis::stalled_calls() const {
                stalled_ns};
 }
 
+double wait_analysis::blocked_ns() const {
+  return sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
+}
+
 double wait_analysis::key_share() const {
-  const double blocked_ns =
-      sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
-  return std::min(1.0, scale_ * (blocked_ns + idle_handoff_ns()) / busy_ns_);
+  return std::min(1.0, scale_ * (blocked_ns() + idle_handoff_ns()) / busy_ns_);
+}
+
+double wait_analysis::contended_share() const {
+  return profile_.contended / std::max(1.0, sums_.attempts);
+}
+
+std::string wait_analysis::percent_behind_holders() const {
+  return whole_percent(sums_.share(part::held) + sums_.share(part::releasing));
+}
+
+std::string wait_analysis::percent_in_pool() const {
+  const double ns = (scale_ * sums_[part::queued]) - sum_ns(r_, series::queue_lag) -
+                    sum_ns(r_, series::timer_lag);
+  return whole_percent(std::max(0.0, ns) / std::max(1.0, scale_ * sums_.total_ns()));
 }
 
 double wait_analysis::pool_share() const {
@@ -190,17 +196,17 @@ double wait_analysis::call_share() const {
 }
 
 std::optional<cause> wait_analysis::hidden_pool() const {
-  constexpr double notable_share = 0.3;
   // lockmark measures the pools of its own locks.
   const bool is_external =
       r_.client || !r_.totals[series::pipe].empty() || declared_in(r_.server_is).runs_cycles;
   if (!is_external) return std::nullopt;
   const auto coupled = profile_.coupling.found();
-  if (!coupled || coupled->wait_ns < notable_share * wait_ns_) return std::nullopt;
+  if (!coupled || coupled->wait_ns < hidden_pool_share * wait_ns_) return std::nullopt;
   // A client that a release lets in still needs the time of an acquire. A grant that follows much
   // sooner only has the same rhythm.
   const double acquire_ns = lone_acquire_ns_.value_or(0);
-  if (acquire_ns >= slow_call_ns && 4 * static_cast<double>(coupled->lag_ns) < acquire_ns) {
+  if (acquire_ns >= slow_call_ns &&
+      clear_factor * static_cast<double>(coupled->lag_ns) < acquire_ns) {
     return std::nullopt;
   }
   return cause{cause_kind::hidden_pool,
@@ -210,28 +216,47 @@ std::optional<cause> wait_analysis::hidden_pool() const {
 }
 
 std::optional<cause> wait_analysis::late_wake_up() const {
-  constexpr double shortest_gap_ns = 2e6;
-  if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic)) return std::nullopt;
+  if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic) ||
+      !releases_free_their_keys(r_))
+    return std::nullopt;
   const double gap_ns = profile_.handoff_ns / profile_.handoffs;
   // Not the mean of uncontended acquires, because they wait too if a release takes effect late. If
   // no lone call was timed, even the fastest acquire may have waited.
   const auto fastest_ns = static_cast<double>(r_.totals[series::service].min_ns());
   const double call_ns = std::max(lone_acquire_ns_ ? std::max(*lone_acquire_ns_, fastest_ns) : 0,
                                   median_ns(r_, series::release));
-  const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
-  if (!is_late || !releases_free_their_keys(r_)) return std::nullopt;
+  // Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
   const double first_tries = static_cast<double>(r_.attempts()) + (scale_ * profile_.further_keys);
-  const char* const id = retries_explain(r_, first_tries, scale_ * wait_ns_, gap_ns)
-                             ? "bottleneck_late_retry"
-                             : "bottleneck_late_wake";
-  return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys};
+  const double retries = static_cast<double>(r_.totals.counts[counter::tries]) - first_tries;
+  const double pause_ns = scale_ * wait_ns_ / std::max(1.0, retries);
+  const bool retries_explain = r_.job.retry.kind != config::retry_policy::shape::none &&
+                               r_.job.max_retries != 0U && reaches_tail(retries, first_tries) &&
+                               is_most(pause_ns, gap_ns);
+  const double handoffs_ns = scale_ * idle_handoff_ns();
+  if (gap_ns >= std::max(usual_step_ns, clear_factor * call_ns)) {
+    const char* const id = retries_explain ? "bottleneck_late_retry" : "bottleneck_late_wake";
+    return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys, handoffs_ns};
+  }
+  // A client that takes the key again at once hides the gaps from the mean.
+  const auto wanted_ns = static_cast<double>(r_.found.idle_while_wanted_ns + r_.found.held_ns);
+  const double idle_ns = static_cast<double>(r_.found.idle_while_wanted_ns) -
+                         (2 * call_ns * static_cast<double>(r_.found.grants));
+  if (!retries_explain || pause_ns < slow_tail_factor * call_ns ||
+      idle_ns < named_wait_share * wanted_ns || wanted_ns <= 0)
+    return std::nullopt;
+  return cause{cause_kind::late_wake,
+               {"bottleneck_sleeping_waiters",
+                {whole_percent(static_cast<double>(r_.found.idle_while_wanted_ns) / wanted_ns),
+                 rough_time(pause_ns)}},
+               resource::keys,
+               std::max(handoffs_ns, scale_ * wait_ns_ * idle_ns / wanted_ns)};
 }
 
 // The time of a lone call explains a wait only if calls under load take about as long.
 std::optional<cause> wait_analysis::slow_call() const {
   if (!lone_acquire_ns_ || !lone_release_ns_ || sums_.attempts <= 0) return std::nullopt;
   const auto explains = [](double lone, double loaded) {
-    return lone >= slow_call_ns && loaded <= 3 * lone && lone <= 3 * loaded;
+    return lone >= slow_call_ns && loaded <= clear_factor * lone && lone <= clear_factor * loaded;
   };
   const double free_ns = sums_[part::free] / (sums_.attempts + profile_.further_keys -
                                               profile_.contended + profile_.handoffs);
@@ -241,7 +266,8 @@ std::optional<cause> wait_analysis::slow_call() const {
   // A waiter's acquire overlaps the holder's release, so little of it may be `free`.
   const double acquire_ns =
       std::max(free_ns, std::min(*lone_acquire_ns_, median_ns(r_, series::service)));
-  if (explains(*lone_acquire_ns_, acquire_ns) && 3 * *lone_acquire_ns_ >= *lone_release_ns_) {
+  if (explains(*lone_acquire_ns_, acquire_ns) &&
+      clear_factor * *lone_acquire_ns_ >= *lone_release_ns_) {
     return cause{cause_kind::slow_acquire,
                  {"bottleneck_slow_acquire", {acquire, release}},
                  resource::clients};
@@ -255,27 +281,35 @@ std::optional<cause> wait_analysis::slow_call() const {
   return std::nullopt;
 }
 
-cause wait_analysis::hot_key() const {
-  const double blocked_ns =
-      sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
+// "k7", or "k7 (checkout)" if only one operation of a mix uses it.
+std::string wait_analysis::hottest_key() const {
   const auto hottest = std::ranges::max_element(profile_.keys, {}, &waits::key_wait::blocked_ns);
-  const std::string share = whole_percent(key_share());
+  if (profile_.further_keys > 0 || hottest == profile_.keys.end() ||
+      !is_most(hottest->blocked_ns, blocked_ns()))
+    return "";  // attempts with several keys queue for the first one, however popular it is
+  std::vector<config::operation> users = config::operations_of(r_.job);
+  std::erase_if(users, [key = hottest->key](const config::operation& o) {
+    return o.name.empty() || key < o.first_key || key >= o.first_key + o.key_count;
+  });
+  return key_name(r_, hottest->key) + (users.size() == 1 ? " (" + users[0].name + ")" : "");
+}
+
+cause wait_analysis::hot_key() const {
   // Shorter holds cannot help if there are hardly any.
-  if (10 * blocked_ns < wait_ns_) return {cause_kind::unknown, {"bottleneck_unheld_keys", {share}}};
-  const bool many_time_out = 100 * r_.totals.counts[counter::refused_deadline] >= r_.attempts();
-  if (many_time_out && !has_harmful_faults(r_.job) && 3 * sums_[part::free] > 2 * wait_ns_ &&
-      r_.progress.suspects > 0) {
+  if (is_negligible(blocked_ns(), wait_ns_))
+    return {cause_kind::unknown,
+            {"bottleneck_unheld_keys", {whole_percent(sums_.share(part::free))}}};
+  if (reaches_tail(r_.totals.counts[counter::refused_deadline], r_.attempts()) &&
+      !has_harmful_faults(r_.job) && is_most(sums_[part::free], wait_ns_) &&
+      r_.progress.suspects > 0 && !is_most(blocked_ns(), sums_[part::free])) {
     return {cause_kind::unknown, {"bottleneck_timed_out_on_free_keys", {}}};
   }
   if (auto blamed = long_operation(r_))
     return {cause_kind::hot_key, std::move(*blamed), resource::keys};
-  // Attempts with several keys queue for the first one, however popular it is.
-  if (profile_.further_keys > 0 || hottest == profile_.keys.end() ||
-      2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
-    return {cause_kind::hot_key, {"bottleneck_hot_keys", {share}}, resource::keys};
-  }
+  const std::string key = hottest_key();
   return {cause_kind::hot_key,
-          {"bottleneck_hot_key", {share, key_name(r_, hottest->key)}},
+          key.empty() ? message{"bottleneck_hot_keys", {percent_behind_holders()}}
+                      : message{"bottleneck_hot_key", {percent_behind_holders(), key}},
           resource::keys};
 }
 

@@ -42,6 +42,13 @@ class wait_analysis {
   double key_share() const;
   double pool_share() const;
   double call_share() const;
+  // Of the attempts, those that met a holder.
+  double contended_share() const;
+  // Parts of the wait profile, which is the only division of the time that a sentence quotes.
+  std::string percent_behind_holders() const;
+  std::string percent_in_pool() const;
+  // Empty unless most of the time behind holders was for one key.
+  std::string hottest_key() const;
 
   // The time of one call without other load. Unset if it was not measured.
   std::optional<double> lone_acquire_ns() const { return lone_acquire_ns_; }
@@ -58,6 +65,7 @@ class wait_analysis {
   cause hot_key() const;
 
  private:
+  double blocked_ns() const;
   // The `free` time of attempts that met a holder, less the time that any acquire takes.
   double idle_handoff_ns() const;
 

@@ -23,6 +23,28 @@ json mean_json(const waits::split& sums) {
   return sums.attempts > 0 ? whole_ns(sums.total_ns() / sums.attempts) : json();
 }
 
+// The shortest run of intervals in which the attempts with most of the wait ended. Null if the wait
+// was spread over the run, or was too short to matter.
+json when_json(const result& r) {
+  constexpr double covered_share = 0.75;
+  const double all_ns = r.totals.waited_ns();
+  if (r.job.burst > 0 || all_ns < usual_stall_ns * static_cast<double>(r.attempts()) ||
+      static_cast<double>(r.responses().at_quantile(1).value_ns) < slow_tail_ns)
+    return {};
+  json found;
+  double shortest_s = r.window_s() / clear_factor, ns = 0;
+  auto first = r.timeline.begin();
+  for (const timeline_point& last : r.timeline) {
+    for (ns += last.waited_ns; ns - first->waited_ns >= covered_share * all_ns; ++first)
+      ns -= first->waited_ns;
+    const double until_s = last.at_s + last.length_s;
+    if (ns < covered_share * all_ns || until_s - first->at_s >= shortest_s) continue;
+    shortest_s = until_s - first->at_s;
+    found = {{"from_s", first->at_s}, {"until_s", until_s}, {"share", std::min(1.0, ns / all_ns)}};
+  }
+  return found;
+}
+
 json hottest_keys_json(const result& r) {
   json keys = json::array();
   for (const waits::key_wait& k : r.found.waits.keys) {
@@ -79,6 +101,7 @@ json waits_section(const result& r) {
   json j;
   j["all"] = shares_json(all);
   j["slowest"] = shares_json(slowest);
+  j["when"] = when_json(r);
   j["mean_ns"] = mean_json(all);
   j["slowest_mean_ns"] = mean_json(slowest);
   j["lone_acquire_ns"] = whole_ns(analysis.lone_acquire_ns());

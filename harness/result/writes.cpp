@@ -117,7 +117,8 @@ double selling_time_s(const result& r) {
 }
 
 std::optional<cause> find_sell_out(const result& r) {
-  if (r.job.burst > 0 || 2 * r.totals.writes.endings[write_ending::sold_out] <= r.attempts())
+  if (r.job.burst > 0 ||
+      is_most(r.attempts() - r.totals.writes.endings[write_ending::sold_out], r.attempts()))
     return std::nullopt;
   return cause{cause_kind::none, {"bottleneck_sold_out", {}}, resource::keys};
 }
@@ -150,7 +151,7 @@ std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
   const auto share = [busy_ns](double part) {
     return whole_percent(std::min(1.0, part / busy_ns));
   };
-  if (2 * pool_ns > ns)
+  if (is_most(pool_ns, ns))
     return cause{cause_kind::pool, {"bottleneck_write_pool", {share(pool_ns)}}, resource::pool, ns};
   return cause{cause_kind::server,
                {"bottleneck_write", {share(ns), rough_time(w.calls->mean_ns())}},

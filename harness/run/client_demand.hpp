@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "harness/config/job.hpp"
+#include "harness/config/key_load.hpp"
 
 namespace lockmark::run {
 
@@ -21,8 +21,11 @@ arrival_load arrival_load_of(const config::job& job, std::uint32_t holders);
 // The mean number of busy clients, if an acquire and a release together take `latency`.
 double busy_clients(const arrival_load& load, duration latency);
 
-// Enough clients for random bursts of arrivals as well.
-std::uint64_t clients_with_headroom(double busy);
+using config::clients_with_headroom;
+
+// The further clients that wait for busy keys, and so are lost to the arrivals that could be
+// served.
+std::uint64_t clients_for_waiters(const config::job& job, std::uint32_t holders);
 
 // The load of a mix during its longest holds, for which all other arrivals may have to wait.
 arrival_load load_behind_long_holds(const config::job& job);

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "harness/base/process.hpp"
+#include "harness/config/key_load.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/config/url.hpp"
 #include "harness/run/client_demand.hpp"
@@ -28,15 +29,9 @@ duration longest_of(const config::distribution& d) {
   return d.sample(tail);
 }
 
-double mean_seconds(const config::distribution& d) {
-  if (d.kind == config::distribution::shape::uniform) return to_seconds(d.first + d.second) / 2;
-  return to_seconds(d.first) * std::exp(d.sigma * d.sigma / 2);
-}
-
 double mean_hold_s(const config::job& job) {
   double mean = 0;
-  for (const config::operation& o : config::operations_of(job))
-    mean += o.share * mean_seconds(o.hold);
+  for (const config::operation& o : config::operations_of(job)) mean += o.share * o.hold.mean_s();
   return mean;
 }
 
@@ -60,7 +55,7 @@ double highest_rate(const config::job& job) {
   const bool may_overlap = job.read_share > 0 || !job.operations.empty();
   const double by_keys = may_overlap ? unlimited : per(job.key_count(), hold);
   const double by_clients =
-      job.arrives_by_rate() ? offered_per_s(job) : per(clients, hold + mean_seconds(job.think));
+      job.arrives_by_rate() ? offered_per_s(job) : per(clients, hold + job.think.mean_s());
   return std::min(by_keys, by_clients);
 }
 
@@ -93,7 +88,7 @@ arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
   const bool excludes = holders > 0 && job.read_share == 0 && !job.has_private_keys();
   return {.attempts_per_s = per_s * cycles,
           .hold_s = mean_hold_s(job),
-          .think_s = mean_seconds(job.think) * (cycles - 1) / cycles,
+          .think_s = job.think.mean_s() * (cycles - 1) / cycles,
           .most_holds = excludes ? static_cast<double>(job.key_count()) * holders : unlimited};
 }
 
@@ -102,7 +97,7 @@ arrival_load load_behind_long_holds(const config::job& job) {
   arrival_load load = arrival_load_of(job, 0);
   for (const config::operation& o : config::operations_of(job)) {
     load.hold_s =
-        std::max(load.hold_s, std::min(2 * mean_seconds(o.hold), to_seconds(job.longest_wait())));
+        std::max(load.hold_s, std::min(2 * o.hold.mean_s(), to_seconds(job.longest_wait())));
   }
   return load;
 }
@@ -113,9 +108,25 @@ double busy_clients(const arrival_load& load, duration latency) {
          (load.hold_s + load.think_s + to_seconds(latency));
 }
 
-// With random arrivals, the number of busy clients has a standard deviation of its square root.
-std::uint64_t clients_with_headroom(double busy) {
-  return static_cast<std::uint64_t>(std::min(1e15, std::ceil(1.25 * busy + 4 * std::sqrt(busy))));
+// A key that is overloaded has all its arrivals of one timeout waiting. Otherwise its queue is
+// about four times the mean of M/M/1 at its 99th percentile. A writer stops all arrivals of its
+// key, for the holds of the readers before it and for its own.
+std::uint64_t clients_for_waiters(const config::job& job, std::uint32_t holders) {
+  constexpr double tail_factor = 4;
+  const bool has_readers = job.read_share > 0;
+  const bool blocks_others = has_readers ? job.read_share < 1 : job.key_count() > 1;
+  if (holders == 0 || !blocks_others || !job.trace_file.empty()) return 0;
+  const double per_s = arrival_load_of(job, holders).attempts_per_s;
+  double sum = 0, longest = 0;
+  for (const config::key_load& key : config::key_loads_of(job)) {
+    const double demand = per_s * key.held_s / holders;
+    const double busy = std::min(1.0, has_readers ? 2 * (1 - job.read_share) * demand : demand);
+    const double queue = std::min(per_s * key.share * key.wait_s,
+                                  busy < 1 ? tail_factor * demand / (1 - busy) : unlimited);
+    sum += key.keys * busy * queue / (busy < 1 ? tail_factor : 1);
+    if (busy < 1) longest = std::max(longest, queue);
+  }
+  return static_cast<std::uint64_t>(std::min<double>(sum + longest, config::max_clients));
 }
 
 demand demand_of(const config::job& job) {

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "harness/config/operations.hpp"
+#include "harness/result/client_queue.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/load_causes.hpp"
@@ -97,6 +98,7 @@ void measure_delivery(result& r) {
   m.clients_all_busy = queued > 0 || counts[counter::in_flight_at_end] > r.job.clients_in_all();
   m.unserved_share = unserved / due;
   m.queued_share = std::min(1.0, (queued + unserved) / due);
+  m.backlog_passed = !r.paced && has_backlog_passed(r);
   m.offered_per_s = requested_per_s(r);
   if (m.closed_loop || r.window_ns <= 0) return;
   m.achieved_per_s = static_cast<double>(r.attempts()) / r.window_s();
@@ -107,7 +109,9 @@ void measure_delivery(result& r) {
   // A session that never got a client counts as one attempt instead of all its cycles.
   if (r.job.cycles > 0 && (m.clients_all_busy || m.dropped > 0)) m.chance_per_s = m.offered_per_s;
   if (r.paced) return;
-  arrival_load load = arrival_load_of(r.job, r.lock_has.has(feature::optimistic) ? 0 : r.holders);
+  const std::uint32_t holders = r.lock_has.has(feature::optimistic) ? 0 : r.holders;
+  arrival_load load = arrival_load_of(r.job, holders);
+  m.clients_for_waiters = clients_for_waiters(r.job, holders);
   if (r.trace && r.trace->mean_hold) {
     load.hold_s = std::chrono::duration<double>(*r.trace->mean_hold).count();
   }

@@ -110,7 +110,7 @@ struct verdict_section {
   string bound, safety_class;
   vector<string> reasons;
   vector<message> messages;
-  optional<message> untested, cause, even_arrivals;
+  optional<message> untested, cause, even_arrivals, starved_role;
   progress_section progress;
   probe_section probe;
   errors_section errors;
@@ -133,8 +133,9 @@ struct verdict_section {
     LOCKMARK_FIELDS(drifts, first_p50_ns, last_p50_ns)
   } drifting;
   LOCKMARK_FIELDS(held, valid, violations, stuck, incomplete, only_noise, saturated, bound,
-                  safety_class, reasons, messages, untested, cause, even_arrivals, progress, probe,
-                  errors, bottleneck, unexcused, noise, exposure, checked, drifting)
+                  safety_class, reasons, messages, untested, cause, even_arrivals, starved_role,
+                  progress, probe, errors, bottleneck, unexcused, noise, exposure, checked,
+                  drifting)
 };
 
 // Reports list the counts in this order.
@@ -316,6 +317,11 @@ struct request {
 struct waits_section {
   optional<wait_shares> all;
   wait_shares slowest;
+  struct period {
+    double from_s = 0, until_s = 0, share = 0;
+    LOCKMARK_FIELDS(from_s, until_s, share)
+  };
+  optional<period> when;
   time mean_ns, slowest_mean_ns;
   vector<waited_key> keys;
   optional<waiting_attempt> slow_attempt;
@@ -329,7 +335,32 @@ struct waits_section {
     vector<request> lone, handoff;
     LOCKMARK_FIELDS(text, lone, handoff)
   } requests;
-  LOCKMARK_FIELDS(all, slowest, mean_ns, slowest_mean_ns, keys, slow_attempt, hang, requests)
+  LOCKMARK_FIELDS(all, slowest, when, mean_ns, slowest_mean_ns, keys, slow_attempt, hang, requests)
+};
+
+// A metric with and without a change. `low` and `high` are the 95 % interval of `after`, given
+// `before`. Values that could not be measured are unset.
+struct effect {
+  number before, after, low, high;
+  bool before_is_bound = false, after_is_bound = false;  // attempts timed out at this percentile
+  LOCKMARK_FIELDS(before, after, low, high, before_is_bound, after_is_bound)
+};
+
+struct tried_change {
+  string id, name;
+  vector<string> settings;  // as for --set
+  string outcome;           // helps, hurts, no_effect, unclear or failed
+  string why;               // it failed
+  uint64_t rounds = 0;
+  effect tps, success_rate, p99_ns;
+  LOCKMARK_FIELDS(id, name, settings, outcome, why, rounds, tps, success_rate, p99_ns)
+};
+
+struct what_if_section {
+  vector<tried_change> changes;
+  optional<string> best;  // the id of the change that helps most
+  string text, method;
+  LOCKMARK_FIELDS(changes, best, text, method)
 };
 
 struct fairness_section {
@@ -470,7 +501,8 @@ struct run_record {
   vector<mark> marks;
   vector<fault> faults;
   vector<stage> stages;
-  vector<operation> operations;
+  vector<operation> operations, roles;
+  optional<what_if_section> what_if;
   optional<cluster_section> cluster;
   optional<trace_section> trace;
   optional<burst_section> burst;
@@ -514,9 +546,10 @@ struct run_record {
   } limits;
   conclusion_section conclusion;
   LOCKMARK_FIELDS(run, verdict, counts, success_rate, tps, samples, late_grants, longest_gap, marks,
-                  faults, stages, operations, cluster, trace, burst, standby, deadlocks, writes,
-                  quantiles, durations, waits, handoff, fairness, cost_per_acquire, resources,
-                  server, safety, harness, hosts, client, provenance, limits, conclusion)
+                  faults, stages, operations, roles, what_if, cluster, trace, burst, standby,
+                  deadlocks, writes, quantiles, durations, waits, handoff, fairness,
+                  cost_per_acquire, resources, server, safety, harness, hosts, client, provenance,
+                  limits, conclusion)
 
   format_limits earlier;
 

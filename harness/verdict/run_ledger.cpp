@@ -297,6 +297,7 @@ class run_evidence {
       found_.refute(kind::advisory, {"verdict_blind_early_release", {}});
     }
     if (r_.deadlocks) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
+    if (verdict_.starved_role) found_.refute(kind::advisory, *verdict_.starved_role);
     if (r_.standby) return;
     if (has_harmful_faults()) {
       const double success = verdict_.unexcused ? verdict_.unexcused->success_rate.value_or(1) : 1;
@@ -305,6 +306,9 @@ class run_evidence {
     }
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
     for (const auto& operation : r_.operations) read_operation(operation);
+    for (const auto& role : r_.roles) {
+      if (role.success_rate) read_operation(role);
+    }
   }
 
   // A rare operation can fail every time and barely lower the total.
@@ -400,11 +404,12 @@ ledger plan_of_run(const std::vector<std::string>& limits) {
   return plan;
 }
 
+bool is_kept_with_run(const obligation& o) {
+  return o.of == kind::limit || !o.subject.empty();
+}
+
 ledger ledger_of_run(const stored::run_record& run) {
-  const auto is_of_limit = [](const obligation& o) {
-    return o.of == kind::limit || !o.subject.empty();
-  };
-  return run_evidence(run, read_obligations(run.conclusion).where(is_of_limit)).read();
+  return run_evidence(run, read_obligations(run.conclusion).where(is_kept_with_run)).read();
 }
 
 void add_conclusion(nlohmann::ordered_json& content, const ledger& limits) {

@@ -13,6 +13,8 @@ namespace lockmark::verdicts {
 ledger plan_of_run(const std::vector<std::string>& limits);
 
 ledger ledger_of_run(const stored::run_record& run);
+// Whether it comes from the saved conclusion, because the evidence of the run does not show it.
+bool is_kept_with_run(const obligation& o);
 
 // Such a client finishes few attempts or none, so it barely lowers the success rate.
 bool has_shut_out_client(const stored::run_record& run);

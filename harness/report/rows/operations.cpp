@@ -25,7 +25,9 @@ bool is_kept_by_operation(const figure& f) {
 
 std::vector<operation_row> operation_rows(const stored::run_record& run) {
   std::vector<operation_row> rows;
-  for (const stored::operation& each : run.operations) {
+  std::vector<stored::operation> all = run.operations;
+  all.insert(all.end(), run.roles.begin(), run.roles.end());
+  for (const stored::operation& each : all) {
     stored::run_record totals;
     replace_totals(each, totals);
     const auto read = [&](const char* name) { return read_figure(known_figure(name), totals); };

@@ -1,0 +1,29 @@
+// Findings that belong to one of a target's servers.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "harness/result/wait_analysis.hpp"
+
+namespace lockmark::run {
+
+// The server that nearly all errors name, if the target lists several.
+struct failing_server {
+  std::string address;
+  std::uint64_t errors = 0;
+  std::string example;  // the most common of them
+};
+std::optional<failing_server> find_failing_server(const result& r);
+
+// The same as a cause, if the errors are many.
+std::optional<cause> find_server_errors(const result& r);
+
+// The member through which calls took far longer than through any other.
+std::optional<cause> find_slow_server(const result& r, const wait_analysis& waits);
+
+// The member that the client was connected to at that time. Empty if it is unknown, or if no client
+// was connected to another one.
+std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns);
+
+}  // namespace lockmark::run
