@@ -226,15 +226,22 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   } else if (!choice.note.empty() && !bar_) {
     say("lockmark: " + choice.note);
   }
-  const std::uint64_t clients = request.job.clients_in_all();
-  try {
-    return execute(context_.known, where, std::move(request));
-  } catch (const too_many_clients& e) {
-    if (!choice.was_raised) throw;
-    throw usage_error(
-        "{}. The load needs {} clients, which can share connections with --connections "
-        "'pool(SIZE)'",
-        e.what(), clients);
+  while (true) {
+    try {
+      return execute(context_.known, where, request);
+    } catch (const too_many_clients& e) {
+      if (!choice.was_raised) throw;
+      if (choice.fewest == 0 || request.job.clients == choice.fewest) {
+        throw usage_error(
+            "{}. The load needs {} clients, which can share connections with --connections "
+            "'pool(SIZE)'",
+            e.what(), request.job.clients_in_all());
+      }
+      request.job.clients = std::max(choice.fewest, request.job.clients / 2);
+      if (!bar_)
+        say(fmt::format("lockmark: that many were refused; using {} clients",
+                        request.job.clients_in_all()));
+    }
   }
 }
 
@@ -298,6 +305,26 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   if (!plan.is_trial) metrics_.add_run(plan.row, plan.repetition, done.written, &done.result);
   record(plan, done.written);
   return done;
+}
+
+executed runner::measure_aside(const planned_run& plan, resolved_target& where,
+                               const std::filesystem::path& parent,
+                               const std::function<void(double)>& on_progress) {
+  run_request request;
+  request.job = plan.job;
+  request.scenario = plan.scenario;
+  request.runs = parent;
+  request.resource = resource_for(plan.job, where);
+  request.host = context_.host;
+  request.from = agents_.get();
+  request.probes = &probes_;
+  request.on_progress = [&](const run::progress& p) {
+    live_.show_activity(progress_log_line(plan.row, p), p.violations);
+    on_progress(p.now == run::phase::measuring  ? p.fraction
+                : p.now < run::phase::measuring ? 0
+                                                : 1);
+  };
+  return execute(context_.known, where, std::move(request));
 }
 
 void runner::add(const planned_run& plan, const report::recorded_run& run) {

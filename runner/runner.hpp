@@ -73,6 +73,11 @@ class runner {
   // Makes one run. `request` may set a pacer, limits or other special requirements. Throws as
   // execute() does.
   executed measure(const planned_run& plan, resolved_target& where, run_request request = {});
+  // Makes a run in the folder `parent` that is no part of the command's results or metrics.
+  // `on_progress` gets the completed part of it. Throws as execute() does.
+  executed measure_aside(const planned_run& plan, resolved_target& where,
+                         const std::filesystem::path& parent,
+                         const std::function<void(double)>& on_progress);
   // Records a run that another process made in this folder.
   void add(const planned_run& plan, const report::recorded_run& run);
   // The run that --resume found for this plan. Of several, the last one that the hypervisor did not

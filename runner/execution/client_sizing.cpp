@@ -18,6 +18,8 @@ namespace {
 constexpr std::chrono::milliseconds slow_lock_latency{50};
 constexpr std::uint64_t fewest_raised_clients = 16;
 constexpr std::uint64_t most_raised_clients = 10'000;
+// Clients that only wait for busy keys are not worth more connections or threads than this.
+constexpr std::uint64_t most_connected_waiters = 256;
 
 config::job latency_job(const config::job& of) {
   config::job job = of;
@@ -67,6 +69,7 @@ duration latency_under_load(duration idle) {
 struct expected_load {
   run::arrival_load sustained;
   run::arrival_load in_bursts;
+  std::uint64_t waiters = 0;  // see clients_for_waiters()
 };
 
 expected_load expected_load_of(const catalogue& known, const resolved_target& where,
@@ -76,7 +79,8 @@ expected_load expected_load_of(const catalogue& known, const resolved_target& wh
   if (lock.has.has(feature::optimistic)) holders = 0;
   if (job.trace_file.empty()) {
     const run::arrival_load load = run::arrival_load_of(job, holders);
-    return {load, job.operations.empty() ? load : run::load_behind_long_holds(job)};
+    return {load, job.operations.empty() ? load : run::load_behind_long_holds(job),
+            run::clients_for_waiters(job, holders)};
   }
   const trace::summary summary = attach_trace(job, false);
   if (summary.mean_hold) job.hold = {.first = *summary.mean_hold};
@@ -131,25 +135,41 @@ client_choice size_clients(const catalogue& known, resolved_target& where, run_r
   const auto fixed_suffice = [&](duration latency) {
     return run::busy_clients(load.sustained, latency) <= static_cast<double>(job.clients_in_all());
   };
-  if (job.sizes_clients ? wanted_at(slow) <= job.clients_in_all() : fixed_suffice(slow)) return {};
+  const bool are_cheap = !is_external && (job.connections.is_pool() ||
+                                          job.connections.is_shared() || where.form == "memory");
+  // The headroom covers a few waiters.
+  const auto with_waiters = [&](std::uint64_t clients) {
+    const std::uint64_t waiters =
+        std::min(load.waiters, are_cheap ? most_raised_clients : most_connected_waiters);
+    return 2 * waiters < std::max(clients, fewest_raised_clients) ? clients : clients + waiters;
+  };
+  if (job.sizes_clients ? with_waiters(wanted_at(slow)) <= job.clients_in_all()
+                        : fixed_suffice(slow))
+    return {};
 
   const duration idle = request.idle_latency = measure_idle_latency(known, where, request);
   const std::uint64_t wanted = wanted_at(latency_under_load(idle));
+  const auto per_instance = [&job](std::uint64_t clients) {
+    const std::uint64_t all = std::clamp(clients, fewest_raised_clients, most_raised_clients);
+    return std::max(job.clients, (all + job.instances - 1) / job.instances);
+  };
   client_choice choice;
-  if (job.sizes_clients && std::min(wanted, most_raised_clients) > job.clients_in_all()) {
-    const std::uint64_t all = std::clamp(wanted, fewest_raised_clients, most_raised_clients);
-    job.clients = (all + job.instances - 1) / job.instances;
-    choice = {
-        true,
-        fmt::format("using {} clients for {}", job.clients_in_all(),
-                    load_phrase(job.operations.empty() ? load.in_bursts : load.sustained, idle))};
+  if (job.sizes_clients &&
+      std::min(with_waiters(wanted), most_raised_clients) > job.clients_in_all()) {
+    choice.fewest = wanted > job.clients_in_all() ? per_instance(wanted) : job.clients;
+    job.clients = per_instance(with_waiters(wanted));
+    choice.was_raised = true;
+    choice.note =
+        fmt::format("using {} clients for {}{}", job.clients_in_all(),
+                    load_phrase(job.operations.empty() ? load.in_bursts : load.sustained, idle),
+                    job.clients > choice.fewest ? ", and for the waiters of busy keys" : "");
   }
   if (fixed_suffice(idle)) return choice;
   choice.are_too_few = true;
   choice.note = fmt::format(
       "warning: {} client{} cannot deliver {}, so the run will be INVALID; use --clients {}",
       job.clients_in_all(), job.clients_in_all() == 1 ? "" : "s", load_phrase(load.sustained, idle),
-      wanted);
+      wanted + load.waiters);
   return choice;
 }
 

@@ -11,6 +11,7 @@ struct client_choice {
   bool was_raised = false;
   std::string note;  // for the user, before the run; may be empty
   bool are_too_few = false;
+  std::uint64_t fewest = 0;  // for each instance, if a server refuses the raised number; 0: none
 };
 
 // Raises the clients of the request's job if the job allows that, and otherwise warns if they are
