@@ -31,11 +31,27 @@ std::string budget_option(double seconds) {
                        : fmt::format("--budget {:.0f}m", std::ceil(seconds / 60));
 }
 
+// The clients or connections that the rate needs, and in any case more than the search had.
+std::uint64_t needed_for(const findings& f, double rate_per_s, std::uint64_t had) {
+  const std::uint64_t needed =
+      run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f));
+  return needed > had ? needed : 2 * had;
+}
+
 // The mean rate of a trace does not show how many clients its bursts need.
 std::string clients_text(const findings& f, double rate_per_s) {
   if (f.trace) return "more";
-  return fmt::format("at least {}",
-                     run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f)));
+  return fmt::format("at least {}", needed_for(f, rate_per_s, f.search.saturated.clients));
+}
+
+std::string pool_fix(const findings& f, double rate_per_s) {
+  const full_load& full = f.search.saturated;
+  const std::uint64_t size =
+      needed_for(f, rate_per_s / static_cast<double>(full.instances), full.pool_size);
+  const bool lacks_clients = full.clients_are_fixed && size * full.instances > full.clients;
+  return fmt::format(
+      "Use a larger pool, such as --connections 'pool({})'{}.", size,
+      lacks_clients ? fmt::format(", and at least {} clients", size * full.instances) : "");
 }
 
 // Two digits, rounded down so that the value still fits.
@@ -57,8 +73,8 @@ std::string key_fix(const deployment& d) {
 std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
   switch (cause) {
     case limit_cause::clients:
-      return fmt::format("Use {} clients (--clients), each with access to a connection.",
-                         clients_text(f, wanted_per_s));
+      return fmt::format("Use {} clients (--clients).", clients_text(f, wanted_per_s));
+    case limit_cause::pool: return pool_fix(f, wanted_per_s);
     case limit_cause::external_client:
       return process_fix((f.server_search ? *f.server_search : f.search).saturated, wanted_per_s);
     case limit_cause::load_generator:
@@ -197,9 +213,12 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
                       f.what.optimistic ? "Contention for the rows" : "Waiting for busy keys", at));
       break;
     case limit_cause::clients:
-      say(full.clients_are_fixed || full.limit == run::resource::pool,
-          fmt::format("With {} and these connections, the limit is {}.",
-                      counted(full.clients, "client"), at));
+      say(full.clients_are_fixed,
+          fmt::format("With {}, the limit is {}.", counted(full.clients, "client"), at));
+      break;
+    case limit_cause::pool:
+      say(true, fmt::format("The pool of {} limits it to {}.",
+                            counted(full.pool_size, "connection"), at));
       break;
     case limit_cause::connections:
       say(least_clients >= static_cast<double>(full.refused_clients),

@@ -70,11 +70,19 @@ TEST(capacity_answer, is_no_if_several_steps_below_the_wanted_rate_refuse_too_ma
 }
 
 TEST(capacity_answer, derives_no_number_of_clients_from_the_mean_rate_of_a_trace) {
-  findings f = many_keys_with_limit(1000, 500);
-  f.search.saturated.limit = run::resource::pool;
-  EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO clients"), HasSubstr("Use at least ")));
+  findings f = many_keys_with_limit(20'000, 1000);
+  f.search.saturated.clients = 6;
+  EXPECT_THAT(answer_line(f), HasSubstr("Use at least "));
   f.trace.emplace();
   EXPECT_THAT(answer_line(f), HasSubstr("Use more clients"));
+}
+
+TEST(capacity_answer, names_a_pool_that_limits_it_and_not_the_clients) {
+  findings f = many_keys_with_limit(1000, 500);
+  f.search.saturated.limit = run::resource::pool;
+  f.search.saturated.pool_size = 4;
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO pool"), HasSubstr("pool of 4 connections"),
+                                    HasSubstr("Use a larger pool"), Not(HasSubstr("clients"))));
 }
 
 TEST(capacity_answer, is_no_before_any_load_if_a_key_cannot_fit) {

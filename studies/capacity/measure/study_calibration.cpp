@@ -254,6 +254,8 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
   to.starved_gain = best->starved_gain;
   to.server_was_saturated = best->server_was_saturated;
   to.clients = job.clients_in_all();
+  to.instances = job.instances;
+  to.pool_size = job.connections.pool_size;
   if (to.refused_clients > 0) {
     found_.notes.push_back(fmt::format("The search used {} clients, because more were refused: {}.",
                                        to.clients, to.refusal));

@@ -17,11 +17,11 @@ limit_cause cause_beside_keys(const findings& f, const search_findings& search,
   constexpr double nearly_all = 0.7;
   const full_load& full = search.saturated;
   const bool is_near_full_load = limit_per_s > nearly_all * full.per_s.value;
+  if (full.limit == run::resource::pool) return limit_cause::pool;
   if (limit_per_s * cycle_s(f) > nearly_all * static_cast<double>(full.clients)) {
     if (full.refused_clients == 0) return limit_cause::clients;
     return full.refused_by_this_machine ? limit_cause::load_generator : limit_cause::connections;
   }
-  if (full.limit == run::resource::pool) return limit_cause::clients;
   if (f.what.in_memory || search.blames_host()) return limit_cause::load_generator;
   if (has_cause_of_full_load(search, limit_per_s)) {
     if (full.has_shown(process_test::result::server_limits)) return limit_cause::server;
@@ -163,6 +163,7 @@ std::string name_of(limit_cause cause) {
     case limit_cause::server: return "server";
     case limit_cause::connections: return "connections";
     case limit_cause::clients: return "clients";
+    case limit_cause::pool: return "pool";
     case limit_cause::external_client: return "external_client";
     case limit_cause::load_generator: return "load_generator";
   }
@@ -216,7 +217,8 @@ limit_cause cause_of(const findings& f, const search_findings& search) {
     return search.saturated.limit == run::resource::keys ? limit_cause::key : limit_cause::unknown;
   }
   if (&search != &f.search || !keys_may_limit(f)) return other;
-  if (other == limit_cause::clients && search.saturated.limit != run::resource::keys) return other;
+  const bool is_own = other == limit_cause::clients || other == limit_cause::pool;
+  if (is_own && search.saturated.limit != run::resource::keys) return other;
   // The keys are the limit if spreading them gained something.
   constexpr double clear_gain = 1.25;
   const bool seem_to = keys_seem_to_limit(f, *limit);

@@ -14,8 +14,9 @@ enum class limit_cause : std::uint8_t {
   unknown,  // no limit was found
   key,
   server,
-  connections,      // the server refused more
-  clients,          // or the connection pool that they share
+  connections,  // the server refused more
+  clients,
+  pool,
   external_client,  // its processes; or the server, unless a process_test has ruled that out
   load_generator,
 };

@@ -138,6 +138,8 @@ struct full_load {
   std::string advice;
   bool server_was_saturated = false;  // by the server's own counters
   std::uint64_t clients = 0;
+  std::uint64_t instances = 1;
+  std::uint64_t pool_size = 0;        // of each instance; 0: no pool
   bool clients_are_fixed = false;     // by the user
   std::uint64_t refused_clients = 0;  // the smallest number that the target refused; 0: none
   std::string refusal;
