@@ -20,7 +20,8 @@ lockmark_library(lm_cli OPTIMIZE Og
     commands/help/topics.cpp commands/help/verdict_words.cpp commands/report/command_report.cpp
     commands/report/saved_result.cpp ${agent_commands}
     commands/try_output.cpp
-  USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_doctor CLI11::CLI11)
+  USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_what_if lm_doctor
+    CLI11::CLI11)
 lockmark_templates(lm_cli lockmark::cli commands/help)
 
 add_executable(lockmark main.cpp)

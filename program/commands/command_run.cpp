@@ -30,6 +30,7 @@
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/lock_names.hpp"
 #include "studies/audit/slow_requests.hpp"
+#include "studies/what_if/what_if.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -39,6 +40,8 @@ struct run_options : command_options {
   limit_texts limits;
   bool explain = false;
   bool history = false;
+  bool what_if = false;
+  std::string budget;
 };
 
 // Own servers for the lock that is named: of the first form that it declares.
@@ -117,8 +120,19 @@ void shorten_error(report::recorded_run& saved, const std::string& error) {
     std::ranges::replace(reason.values, error, shorter);
 }
 
+duration what_if_budget(const run_options& g) {
+  if (g.budget.empty()) return what_if::usual_budget;
+  if (!g.what_if) throw usage_error("--budget: it is the time for --what-if; add that option");
+  const auto budget = config::parse_duration(g.budget);
+  if (!budget || *budget <= duration{} || *budget > std::chrono::hours{24})
+    throw usage_error("--budget: expected a duration of up to 24h, such as 2m, not {}",
+                      config::in_quotes(g.budget));
+  return *budget;
+}
+
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
   const auto limits = read_limits(g.limits);
+  const duration budget = what_if_budget(g);
   const bool can_choose = g.target().empty() && !plan.job.lock.empty();
   const std::string target = can_choose
                                  ? usual_target(c.known, plan.job)
@@ -146,6 +160,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
     save(done.folder / "run.json", run::dump(content));
     done.written = {done.written.name, std::move(content)};
   }
+  if (g.what_if) what_if::experiment(runs, plan, {target, budget, g.output.quiet}, done);
 
   const bool is_summary = g.output.format == "text" && is_brief(stdout, g.output.verbose);
   const report::output result{.cases = {report::test_case_of(done.written)},
@@ -209,6 +224,11 @@ command_action run_command(CLI::App& app, const context& c) {
   app.add_flag("--history", g->history,
                "also write history.edn for Jepsen's checkers; each acquire and release takes about "
                "400 bytes on disk");
+  app.add_flag("--what-if", g->what_if,
+               "after the run, measure what more clients, a larger pool, more keys, half the hold, "
+               "a faster retry or no added round trip would change; this adds load for a minute");
+  app.add_option("--budget", g->budget, "time for the short runs of --what-if (default: 1m)")
+      ->type_name("TIME");
   app.footer(
       "Exit status:\n"
       "  0  mutual exclusion held or was not tested\n"
@@ -218,6 +238,7 @@ command_action run_command(CLI::App& app, const context& c) {
       "     host noise still passes if it meets all its limits\n\n"
       "Examples:\n"
       "  lockmark run contended --on local:redis --duration 10s\n"
+      "  lockmark run contended --on local:redis --what-if\n"
       "  lockmark run open_rate --on redis://10.0.0.1 --rate 100/s --require 'p99<20ms'\n"
       "  lockmark run my.yaml --on zookeeper://zk1,zk2,zk3 --lock zookeeper/sequential\n\nJob "
       "keys:\n" +

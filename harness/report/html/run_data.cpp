@@ -9,6 +9,7 @@
 #include "harness/report/run/load_text.hpp"
 #include "harness/report/run/run_text.hpp"
 #include "harness/report/run/wait_text.hpp"
+#include "harness/report/run/what_if_text.hpp"
 #include "harness/report/sheet/shell.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
@@ -235,6 +236,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   data["figure_reasons"] = texts_of(of_figures);
   data.update(load_data(s.run));
   data.update(wait_data(s.run));
+  data["experiment"] = what_if_data(s.run);
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s.run.safety, data);

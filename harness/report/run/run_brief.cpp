@@ -16,6 +16,7 @@
 #include "harness/report/run/load_text.hpp"
 #include "harness/report/run/run_screen.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/run/what_if_text.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/report/verdict_view.hpp"
@@ -293,7 +294,8 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
   // A narrow terminal scrolls rather than lose more text.
   const std::size_t height = std::max(brief_height, brief_height * usual_width / width);
   const auto taken = static_cast<std::size_t>(std::ranges::count(title + next, '\n'));
-  return title + screen_text(entries, width, height - std::min(taken, height / 2), look) + next;
+  return title + screen_text(entries, width, height - std::min(taken, height / 2), look) +
+         what_if_terminal(run, width, look) + next;
 }
 
 }  // namespace lockmark::report

@@ -13,6 +13,7 @@
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/load_text.hpp"
 #include "harness/report/run/wait_text.hpp"
+#include "harness/report/run/what_if_text.hpp"
 #include "harness/report/text/formats.hpp"
 #include "harness/report/text/markdown.hpp"
 #include "harness/report/text/run_numbers.hpp"
@@ -207,6 +208,7 @@ json data_of(const recorded_run& run, const row& r) {
   json data = run.content();
   data["limits"] = run.limits.verdict.empty() ? json() : stored::encode(run.limits);
   data["verdict_says"] = verdict_text(run, r);
+  data["is_shared"] = run.safety.holders_allowed != 1U || !run.roles.empty();
   data["has_backlog"] = run.durations.queue_lag.count > 0;
   data["headline"] = r.verdict().headline();
   data["figures_are"] = figures_text(run, r);
@@ -319,7 +321,7 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width, con
       label.clear();
     }
   }
-  return text;
+  return text + what_if_terminal(run, width, look);
 }
 
 std::vector<run_line> run_lines(const recorded_run& run) {
@@ -352,6 +354,7 @@ std::string run_markdown(const recorded_run& run) {
     if (l.label == "response" || l.label == "service") continue;
     data["lines"].push_back({{"label", l.label}, {"says", l.text}});
   }
+  data["what_if_block"] = what_if_markdown(run);
   data["facts"] = facts_of(run.content().at("provenance"));
   data["job_block"] = markdown_block(run.provenance.job, "yaml");
   const templates::kind markdown{templates, templates::unchanged, formatted_safely, true};

@@ -34,11 +34,34 @@ json wait_sentence(const stored::waits_section& waits) {
   std::string text =
       fmt::format("{} on average: {}", time_text(waits.mean_ns),
                   joined(parts, [&all](const wait_part& p) { return part_text(all, p); }));
+  if (const auto& when = waits.when) {
+    text += fmt::format("; {:.0f} % of it ended between {:.1f} s and {:.1f} s", 100 * when->share,
+                        when->from_s, when->until_s);
+  }
   const stored::wait_shares& slowest = waits.slowest;
   const wait_part& main_part = largest_part(slowest);
   const double more = slowest.*main_part.share - share(main_part);
   if (&main_part == &largest_part(all) || more < 0.15) return text;
   return text + "; for the slowest 1 %, " + part_text(slowest, main_part);
+}
+
+// The causes quote the same division of the wait, so a busy key may have a small part of it.
+json backlog_note(const stored::run_record& run) {
+  constexpr double notable_share = 0.2;
+  const stored::bottleneck_section& b = run.verdict.bottleneck;
+  const bool is_explained =
+      b.second.kind == "clients" || b.second.kind == "pool" || b.second.kind == "hot_key";
+  if (!run.waits.all || run.waits.all->queued < notable_share || b.kind != "hot_key" ||
+      is_explained)
+    return {};
+  return fmt::format(
+      "{:.0f} % was queued for the clients or connections that these attempts occupied",
+      100 * run.waits.all->queued);
+}
+
+json what_if_hint(const stored::run_record& run) {
+  if (run.verdict.bottleneck.kind != "unknown" || run.what_if) return {};
+  return "the cause is not known; lockmark run --what-if measures which change helps";
 }
 
 json commands_text(const stored::run_record& run) {
@@ -106,6 +129,8 @@ std::map<std::string, double> commands_per_grant(const stored::run_record& run) 
 json wait_data(const stored::run_record& run) {
   const stored::waits_section& waits = run.waits;
   return {{"wait_sentence", run.writes.has_lock ? wait_sentence(waits) : json()},
+          {"backlog_note", backlog_note(run)},
+          {"what_if_hint", what_if_hint(run)},
           {"hang_text", waits.hang.text},
           {"logged_lines", logged_lines(run.verdict.errors.logged)},
           {"requests_text", waits.requests.text},

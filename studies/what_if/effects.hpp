@@ -1,0 +1,39 @@
+// Compares the short runs of a change with those of the unchanged job, and says what helps.
+//
+// The runs of one round share a seed and follow each other, so their difference leaves out the
+// arrivals and most of the host's drift. The interval is Student's over the rounds: of differences
+// for TPS and the success rate, and of ratios for p99. A change helps only if its whole interval is
+// a notable gain, which also keeps several comparisons from finding one by chance.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "harness/stats/censored.hpp"
+#include "harness/stored/run_record.hpp"
+#include "studies/what_if/reliefs.hpp"
+
+namespace lockmark::what_if {
+
+inline constexpr std::size_t fewest_rounds = 3;
+inline constexpr std::size_t most_rounds = 10;
+
+// The headline metrics of one short run.
+struct sample {
+  double tps = 0;
+  double success_rate = 0;
+  stats::quantile_ns p99;
+};
+
+struct trial {
+  relief change;
+  std::vector<sample> samples{};  // one for each round
+  std::string failure{};          // why it could not be measured; empty if it could
+};
+
+// REQUIRES: no more than most_rounds samples.
+stored::what_if_section conclude(const std::vector<sample>& unchanged,
+                                 const std::vector<trial>& trials);
+
+}  // namespace lockmark::what_if
