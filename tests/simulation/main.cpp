@@ -17,7 +17,7 @@
 namespace lockmark::simulation {
 namespace {
 
-// Stands for the model until a run has its server.
+// Stands for the model of the current run, which has no server yet when its driver is made.
 class late_driver final : public driver {
  public:
   task<description> prepare(loop& l, time_point by) override { return model->prepare(l, by); }
@@ -27,8 +27,15 @@ class late_driver final : public driver {
     return model->open(l, std::move(who), by);
   }
 
-  std::unique_ptr<driver> model;
+  static inline driver* model = nullptr;
 };
+
+// The proxies for a job's `rtt` are part of the model's network.
+json settings_for(const run::setup& s, const json& world) {
+  json settings = world.at("locks").at(std::string(s.lock.name));
+  settings["rtt"] = settings.at("rtt").get<double>() + to_seconds(s.job.rtt);
+  return settings;
+}
 
 class simulated_run {
  public:
@@ -39,7 +46,9 @@ class simulated_run {
         workers_(static_cast<std::uint32_t>(std::max<std::uint64_t>(1, setup_.job.participants))),
         time_(clock, seed),
         main_(time_.add_process()),
-        server_(time_, world.at("locks").at(std::string(setup_.lock.name)), seed, served),
+        server_(time_, settings_for(setup_, world), seed, served),
+        driver_(
+            driver_for(server_, time_, static_cast<std::uint32_t>(setup_.job.clients), workers_)),
         rows_(time_, world.at("database"), setup_.job.stock, seed),
         workload_(setup_.workload.make()),
         guard_(setup_.job, setup_.lock, setup_.holders),
@@ -55,8 +64,7 @@ class simulated_run {
         pool_(time_, roles_, workers_),
         faults_(server_, pool_),
         random_(seed, 3) {
-    dynamic_cast<late_driver&>(setup_.behind).model =
-        driver_for(server_, time_, static_cast<std::uint32_t>(setup_.job.clients), workers_);
+    late_driver::model = driver_.get();
     setup_.injector = &faults_;
     setup_.make_admin = setup_.resource.make_admin = nullptr;
     setup_.resource.rows = roles_.resource;
@@ -153,6 +161,7 @@ class simulated_run {
   scheduler time_;
   process& main_;
   model_server server_;
+  const std::unique_ptr<driver> driver_;
   model_rows rows_;
   const std::unique_ptr<workload> workload_;
   run::window window_;
@@ -178,6 +187,11 @@ class simulated_machine final : public cli::machine {
     cli::resolved_target model;
     model.form = model.topology = cli::expected_form(target);
     model.redacted = model.form + "://model.invalid";
+    const json& lock = world_.at("locks").front();
+    for (std::uint32_t node = 0; lock.contains("nodes") && node < lock.at("nodes"); ++node) {
+      if (node == 0) model.redacted = model.form + "://";
+      model.redacted += fmt::format("{}node{}.invalid:1", node == 0 ? "" : ",", node);
+    }
     model.url = model.redacted + (model.form == "mysql" ? "/db" : "");
     return model;
   }
@@ -202,6 +216,9 @@ std::vector<lock_kind> model_locks(const json& world) {
   std::vector<lock_kind> all;
   for (const auto& [name, settings] : world.at("locks").get_ref<const json::object_t&>()) {
     features has = feature::lease | feature::renewable;
+    if (settings.contains("session_timeout"))
+      has = feature::session_bound | feature::session_timeout;
+    if (settings.contains("permits")) has = has | feature::shared;
     if (settings.at("order") != "poll") has = has | feature::server_wait;
     if (settings.value("tokens", false)) has = has | feature::fencing_token;
     all.push_back({.name = name,
@@ -211,7 +228,21 @@ std::vector<lock_kind> model_locks(const json& world) {
                    .topologies = cli::backend_of(name),
                    .algorithm = "a model",
                    .options = {},
-                   .make = [](const driver_setup&) { return std::make_unique<late_driver>(); }});
+                   .make = [](const driver_setup&) { return std::make_unique<late_driver>(); },
+                   .connections = {}});
+    if (settings.contains("permits")) {
+      all.back().options = {{"permits", "a number", "1", "as in the model's settings",
+                             [](std::string_view) { return true; }}};
+      all.back().holders = [](const option_values& o) {
+        return static_cast<std::uint32_t>(std::stoul(o.at("permits")));
+      };
+    }
+    if (!settings.contains("readers")) continue;
+    lock_kind reader = all.back();
+    reader.name = all.back().readers = "mysql/model_read";
+    reader.has = has | feature::shared;
+    reader.holders = [](const option_values&) { return 0U; };
+    all.push_back(reader);
   }
   return all;
 }

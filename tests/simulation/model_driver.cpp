@@ -1,5 +1,8 @@
 // The client side of the model server.
+#include <set>
+
 #include "harness/async/signal.hpp"
+#include "harness/async/wait_queue.hpp"
 #include "tests/simulation/model_server.hpp"
 
 namespace lockmark::simulation {
@@ -13,29 +16,68 @@ class model_session final : public session {
         process_(in),
         who_(std::move(who)),
         first_client_(first_client),
-        participant_(participant) {}
+        participant_(participant),
+        node_(server.node_of(who_.number)),
+        idle_connections_(who_.connections.connections_for(who_.clients)),
+        pool_queue_(in.events) {}
 
   task<outcome<grant>> acquire(request r) override { return lease(operation::acquire, r); }
   task<outcome<grant>> renew(request r) override { return lease(operation::renew, r); }
-  task<outcome<nothing>> release(request r) override { return send(operation::release, r); }
+  task<outcome<nothing>> release(request r) override { return send_pooled(operation::release, r); }
   bool alive() const override { return true; }
+  std::string server() const override { return server_.address_of(node_); }
   task<void> close() override { co_return; }
   traffic sent() const override { return {.commands = calls_, .round_trips = calls_}; }
 
  private:
   task<outcome<grant>> lease(operation what, request r) {
-    const time_point valid_until = process_.events.now() + r.lease;
+    const time_point valid_until =
+        server_.has_sessions() ? time_point::max() : process_.events.now() + r.lease;
     std::uint64_t token = 0;
-    const outcome<nothing> reply = co_await send(what, r, &token);
+    const outcome<nothing> reply = co_await send_pooled(what, r, &token);
     if (!reply.done()) co_return reply.without_value<grant>();
     co_return grant{token, valid_until};
   }
 
-  task<outcome<nothing>> send(operation what, request r, std::uint64_t* token = nullptr) {
+  task<bool> borrow(request r) {
+    const time_point since = process_.events.now();
+    bool has_one = idle_connections_ > 0;
+    if (has_one) {
+      --idle_connections_;
+    } else {
+      who_.on_pool_queue(r.client, true);
+      has_one = co_await pool_queue_.wait_until(r.is_follow_up ? r.due_by() : r.deadline);
+      who_.on_pool_queue(r.client, false);
+    }
+    who_.on_pool_wait(process_.events.now() - since);
+    co_return has_one;
+  }
+
+  task<outcome<nothing>> send_pooled(operation what, request r, std::uint64_t* token = nullptr) {
+    const bool is_pooled = who_.connections.is_pool();
+    if (is_pooled && bound_.erase(r.client) == 0) {
+      const bool has_connection = co_await borrow(r);
+      if (!has_connection) co_return refusal::deadline;
+    }
+    const outcome<nothing> reply = co_await send(what, r, token);
+    if (!is_pooled) co_return reply;
+    if (server_.binds_connections() && what != operation::release && reply.done()) {
+      bound_.insert(r.client);
+    } else if (!pool_queue_.wake_one()) {
+      ++idle_connections_;
+    }
+    co_return reply;
+  }
+
+  task<outcome<nothing>> send(operation what, request r, std::uint64_t* token) {
     ++calls_;
     signal replied(process_.events);
-    call& c =
-        server_.send({what, first_client_ + r.client, participant_, r, process_.events.now()});
+    call& c = server_.send({.what = what,
+                            .client = first_client_ + r.client,
+                            .participant = participant_,
+                            .asked = r,
+                            .sent = process_.events.now(),
+                            .node = node_});
     c.on_reply = [this, &replied] {
       replied.set();
       process_.wake();
@@ -45,7 +87,8 @@ class model_session final : public session {
     if (token != nullptr) *token = c.token;
     c.returned = process_.events.now();
     if (c.reply.in_doubt() || c.reply.refused(refusal::unavailable)) {
-      who_.on_error(is_in_time ? "model: connection failed" : "model: no reply");
+      who_.on_error((server().empty() ? "model" : server()) +
+                    (is_in_time ? ": connection failed" : ": no reply"));
     }
     co_return c.reply;
   }
@@ -55,6 +98,10 @@ class model_session final : public session {
   const instance who_;
   const std::uint32_t first_client_;
   const std::uint32_t participant_;
+  const std::uint32_t node_;
+  std::uint32_t idle_connections_;
+  wait_queue pool_queue_;
+  std::set<std::uint32_t> bound_;  // the clients that keep a connection
   std::uint64_t calls_ = 0;
 };
 

@@ -18,6 +18,12 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       quota_(settings.at("quota")),
       shards_(settings.value("shards", 1)),
       fails_over_without_gap_(settings.value("fails_over_without_gap", false)),
+      permits_(settings.value("permits", 1)),
+      prefers_readers_(settings.value("readers", "") == "first"),
+      binds_connections_(settings.value("binds_connections", false)),
+      session_timeout_(seconds_in(settings.value("session_timeout", 0.0))),
+      nodes_(settings.value("nodes", 1)),
+      bad_node_(settings.value("bad_node", json())),
       work_(settings.value("work", json::array())),
       defect_(settings.at("defect")),
       defect_kind_(defect_.is_null() ? "" : defect_.at("kind")),
@@ -26,6 +32,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
 
 call& model_server::send(call next) {
   call& c = calls_.emplace_back(std::move(next));
+  participants_[c.client] = c.participant;
   const bool was_cut = links_[c.participant].was_cut || links_[everyone].was_cut;
   if (link_is(c, link_mode::cut)) {
     time_.at(time_.now() + rtt_, [&c] { finish(c, refusal::unavailable); });
@@ -42,6 +49,19 @@ call& model_server::send(call next) {
     });
   }
   return c;
+}
+
+std::string model_server::address_of(std::uint32_t node) const {
+  return nodes_ == 1 ? "" : "node" + std::to_string(node) + ".invalid:1";
+}
+
+// The bad node is always slow, or stalls once.
+duration model_server::node_delay(const call& c) const {
+  if (bad_node_.is_null() || bad_node_.at("node") != c.node) return {};
+  if (bad_node_.contains("delay")) return seconds_in(bad_node_.at("delay"));
+  const duration age = time_.now() - window_.value_or(time_.now());
+  const duration end = seconds_in(bad_node_.at("end"));
+  return age >= seconds_in(bad_node_.at("start")) && age < end ? end - age : duration{};
 }
 
 duration model_server::service_time() {
@@ -89,7 +109,7 @@ bool model_server::link_is(const call& c, link_mode mode) {
 
 void model_server::travel(call& c, std::function<void()> arrive) {
   const auto way = std::chrono::duration_cast<duration>(rtt_ * (0.45 + (random_.uniform01() / 10)));
-  time_.at(time_.now() + way + links_[c.participant].delay + links_[everyone].delay,
+  time_.at(time_.now() + way + node_delay(c) + links_[c.participant].delay + links_[everyone].delay,
            [this, &c, next = std::move(arrive)] { deliver(c, next); });
 }
 
@@ -118,6 +138,18 @@ void model_server::set_link(std::uint32_t participant, link_mode mode, duration 
     time_.at(time_.now(), [&c] { finish(c, doubt::connection_lost); });
   }
   for (auto& [c, arrive] : std::exchange(stalled_, {})) deliver(*c, std::move(arrive));
+  if (has_sessions() && mode == link_mode::cut)
+    time_.at(time_.now() + session_timeout_, [this, participant] { end_sessions_of(participant); });
+}
+
+void model_server::end_sessions_of(std::uint32_t participant) {
+  if (links_[participant].mode != link_mode::cut) return;
+  const auto is_its = [&](std::uint32_t client) { return participants_[client] == participant; };
+  for (auto& [key, lock] : locks_) {
+    std::erase_if(lock.waiters, [&](const call* c) { return is_its(c->client); });
+    std::erase_if(lock.sharers, [&](const auto& sharer) { return is_its(sharer.first); });
+    lock.owner&& is_its(*lock.owner) ? free_key(key) : wake_waiters(key);
+  }
 }
 
 void model_server::lose_data() {
@@ -152,7 +184,13 @@ void model_server::execute(call& c) {
                     [this, &c] { execute(c); });
   }
   if (c.what == operation::acquire) return acquire(c);
-  const lock_state& lock = locks_[c.asked.key];
+  lock_state& lock = locks_[c.asked.key];
+  if (lock.sharers.contains(c.client)) {
+    if (c.what == operation::renew) return share_with(c);
+    lock.sharers.erase(c.client);
+    reply(c, nothing{});
+    return wake_waiters(c.asked.key);
+  }
   if (lock.owner != c.client) return reply(c, refusal::not_owner);
   c.what == operation::renew ? lease_to(c) : release(c);
 }
@@ -170,12 +208,15 @@ void model_server::acquire(call& c) {
     return time_.at(c.asked.deadline, [this, &c] { reply(c, refusal::deadline); });
   }
   lock_state& lock = locks_[c.asked.key];
-  if (!lock.owner || strikes("two_holders", c)) return lease_to(c);
+  const bool may_pass = lock.waiters.empty() || !is_sharer(c) || prefers_readers_;
+  if ((has_room_for(c) && may_pass) || strikes("two_holders", c)) return lease_to(c);
   c.was_wronged = c.was_wronged || lock.is_leaked;
   if (polls) return reply(c, refusal::busy);
   lock.waiters.push_back(&c);
   time_.at(c.asked.deadline, [this, &c] {
-    if (std::erase(locks_[c.asked.key].waiters, &c) > 0) reply(c, refusal::deadline);
+    if (std::erase(locks_[c.asked.key].waiters, &c) == 0) return;
+    reply(c, refusal::deadline);
+    wake_waiters(c.asked.key);
   });
 }
 
@@ -190,11 +231,29 @@ void model_server::release(call& c) {
   free_key(c.asked.key);
 }
 
+bool model_server::has_room_for(const call& c) {
+  const lock_state& lock = locks_[c.asked.key];
+  return !lock.owner && (c.asked.shared || lock.sharers.size() < permits_);
+}
+
+void model_server::share_with(call& c) {
+  const time_point expires = has_sessions() ? time_point::max() : time_.now() + c.asked.lease;
+  locks_[c.asked.key].sharers[c.client] = expires;
+  reply(c, nothing{});
+  if (has_sessions()) return;
+  time_.at(expires, [this, key = c.asked.key] {
+    std::erase_if(locks_[key].sharers, [this](const auto& s) { return s.second <= time_.now(); });
+    wake_waiters(key);
+  });
+}
+
 void model_server::lease_to(call& c) {
+  if (is_sharer(c)) return share_with(c);
   const std::uint32_t key = c.asked.key;
   lock_state& lock = locks_[key];
   lock.owner = c.client;
   c.token = ++grants_;
+  if (has_sessions()) return reply(c, nothing{});
   lock.expires = time_.now() + c.asked.lease;
   if (defect_kind_ == "long_lease") {
     const time_point due = std::exchange(lock.expires, lock.expires + seconds_in(defect_.at("by")));
@@ -217,15 +276,26 @@ void model_server::free_key(std::uint32_t key) {
   lock_state& lock = locks_[key];
   lock.owner.reset();
   lock.is_leaked = false;
+  wake_waiters(key);
+}
+
+void model_server::wake_waiters(std::uint32_t key) {
+  lock_state& lock = locks_[key];
+  if (lock.owner) return;
   // Like a ZooKeeper node, a place in a fair queue outlives its connection.
   if (order_ != "fifo")
     std::erase_if(lock.waiters, [](const call* c) { return c->is_disconnected; });
-  if (lock.waiters.empty()) return;
-  call* next = lock.waiters.front();
-  if (order_ == "lifo") next = lock.waiters.back();
-  if (order_ == "random") next = lock.waiters[random_.below(lock.waiters.size())];
-  std::erase(lock.waiters, next);
-  lease_to(*next);
+  while (!lock.waiters.empty() && !lock.owner) {
+    call* next = lock.waiters.front();
+    if (order_ == "lifo") next = lock.waiters.back();
+    if (order_ == "random") next = lock.waiters[random_.below(lock.waiters.size())];
+    const auto reader =
+        std::ranges::find_if(lock.waiters, [](const call* c) { return c->asked.shared; });
+    if (prefers_readers_ && reader != lock.waiters.end()) next = *reader;
+    if (!has_room_for(*next)) return;
+    std::erase(lock.waiters, next);
+    lease_to(*next);
+  }
 }
 
 // The columns are those of record.Call.

@@ -2,7 +2,7 @@
 //
 // A request travels for about half a round trip, queues for the server's one thread, and takes
 // effect. A polling lock refuses a taken key at once, and the others queue the request until its
-// deadline. generator.py describes the settings.
+// deadline. generator.py and systems.py describe the settings.
 #pragma once
 
 #include <deque>
@@ -36,6 +36,7 @@ struct call {
   outcome<nothing> reply = doubt::deadline;
   std::optional<time_point> returned{};
   std::uint64_t token = 0;  // of a grant
+  std::uint32_t node = 0;   // that its instance is connected to
   bool is_disconnected = false;
   bool was_wronged = false;  // by the defect or the quota
 };
@@ -56,6 +57,13 @@ class model_server {
   void lose_data();
   bool fails_over_without_gap() const { return fails_over_without_gap_; }
 
+  // Whether a pooled connection stays with its client until the release, as in SQL.
+  bool binds_connections() const { return binds_connections_; }
+  bool has_sessions() const { return session_timeout_ > duration{}; }
+  std::uint32_t node_of(std::uint32_t instance) const { return instance % nodes_; }
+  // Empty if there is only one.
+  std::string address_of(std::uint32_t node) const;
+
   server_counters counters() const;
   json record() const;
 
@@ -63,6 +71,7 @@ class model_server {
   struct lock_state {
     std::optional<std::uint32_t> owner;
     time_point expires;
+    std::map<std::uint32_t, time_point> sharers;  // readers or holders of a permit, until when
     bool is_leaked = false;
     std::deque<call*> waiters;
   };
@@ -84,7 +93,13 @@ class model_server {
   void execute(call& c);
   void acquire(call& c);
   void release(call& c);
+  bool is_sharer(const call& c) const { return c.asked.shared || permits_ > 1; }
+  bool has_room_for(const call& c);
+  duration node_delay(const call& c) const;
+  void end_sessions_of(std::uint32_t participant);
+  void share_with(call& c);
   void lease_to(call& c);
+  void wake_waiters(std::uint32_t key);
   void leak(std::uint32_t key);
   void free_key(std::uint32_t key);
 
@@ -99,6 +114,12 @@ class model_server {
   const double quota_;          // acquires per second; 0: none
   const std::uint32_t shards_;  // a fault of the server hits only the first
   const bool fails_over_without_gap_;
+  const std::uint32_t permits_;
+  const bool prefers_readers_;  // otherwise a reader queues behind a waiting writer
+  const bool binds_connections_;
+  const duration session_timeout_;  // 0: it has leases instead
+  const std::uint32_t nodes_;
+  const json bad_node_;
   const json work_;
   const json defect_;
   const std::string defect_kind_;
@@ -112,6 +133,7 @@ class model_server {
   std::deque<call> calls_;
   std::map<std::uint32_t, lock_state> locks_;
   std::map<std::uint32_t, link_state> links_;
+  std::map<std::uint32_t, std::uint32_t> participants_;  // by client
   std::vector<std::pair<call*, std::function<void()>>> stalled_;
 };
 

@@ -76,7 +76,7 @@ def server_stall(draw, lock):
     name = draw.choice(["HGETALL", "HGETALL", None])
     length = draw.choice([0.06, 0.15, 0.4])
     lock["work"].append({"name": name, "length": length, "every": 3.1 * length, "delays": True})
-    return any_load(draw), "^the server stalled: HGETALL" if name else "^unknown.*pauses|^an outage", {}
+    return any_load(draw), "^the server stalled: HGETALL" if name else "^unknown.*pauses|^an outage|^one passing stall", {}
 
 
 def rate_limit(draw, lock):

@@ -18,6 +18,7 @@ from functools import partial
 from pathlib import Path
 
 import command_oracle
+import explanation_oracle
 import generator
 import load_shapes
 import noisy_hosts
@@ -31,7 +32,8 @@ from record import Record
 EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play_gate,
                "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
                "peak": peaks.play_peak, "write": writes.play_run,
-               "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape}
+               "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape,
+               "explain": explanation_oracle.play_system}
 
 
 def run_in_terminal(command, **options):
