@@ -30,9 +30,10 @@ constexpr auto sentences = std::to_array<sentence>({
              "热点键：{} % 的等待时间在等待持有者。请增加键的数量或缩短持有时间",
              finding_type::key_queue},
     sentence{"bottleneck_full_keys",
-             "hot keys: they were held {} % of the time, so more clients would only wait. Use more "
-             "keys or hold them for less time",
-             "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请增加键的数量或缩短持有时间"},
+             "hot keys: they were held {} % of the time, so more clients would only wait. Hold "
+             "them for less time, or use more keys and more clients",
+             "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请缩短持有时间，"
+             "或同时增加键和客户端"},
     sentence{"bottleneck_slow_on_hot_key",
              "slow calls on a hot key: {} % of the wait was behind holders. Even without other "
              "load, an acquire takes {} and a release {}",
@@ -260,6 +261,20 @@ constexpr auto sentences = std::to_array<sentence>({
              "readers starved: {} of {} got the lock, and they waited {} at the median, while "
              "writers waited {}",
              "读者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而写者只等待 {}"},
+    sentence{"chosen_clients",
+             "lockmark chose {} clients, and {} % of the attempts waited for one before their "
+             "timeout began; use --clients {}",
+             "lockmark 选择了 {} 个客户端，{} % 的尝试在超时计时开始前等待客户端；"
+             "请使用 --clients {}",
+             finding_type::waited_for_client},
+    sentence{"bottleneck_clients_and_pool",
+             "too few clients: there were {}, and they kept their pool of {} busy. Raise both "
+             "--clients and the size in connections=pool(SIZE)",
+             "客户端过少：共 {} 个，且它们已占满 {} 个连接的连接池。"
+             "请同时增大 --clients 和 connections=pool(SIZE)"},
+    sentence{"bottleneck_fault",
+             "the injected fault at {} s: some keys were not granted again for {} s",
+             "在 {} s 注入的故障：一些键在 {} s 内未再被授予"},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",

@@ -51,6 +51,15 @@ std::optional<message> client_shortfall(const result& r) {
 }  // namespace
 
 bool has_backlog_passed(const result& r) {
+  // Outside of one stall, the lock was faster than the arrivals, however long it took to catch up.
+  const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
+  const double served_share =
+      static_cast<double>(r.found.grants) /
+      static_cast<double>(std::max<std::uint64_t>(1, r.totals.counts.due()));
+  if (gap_ns >= shortest_outage_ns && r.self.unserved_share <= tail_share && r.job.burst == 0 &&
+      served_share > 1 - ((1 - negligible_share) * gap_ns / static_cast<double>(r.window_ns)) &&
+      r.job.stages.empty() && is_negligible(r.totals[series::hold].max_ns(), gap_ns))
+    return true;
   double lasted_s = 0;
   for (const timeline_point& p : r.timeline) {
     lasted_s = p.had_no_idle_client ? lasted_s + p.length_s : 0;
@@ -75,6 +84,8 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
     // A dropped arrival would have waited for at least one attempt.
     const double ns =
         queued_ns + static_cast<double>(r.totals[series::timer_lag].sum_ns()) + waits.busy_ns() + 1;
+    if (const auto pool = find_full_pool(r, waits); pool && pool->kind == cause_kind::clients)
+      return limit(pool->advice, ns);
     const double lone_ns = waits.lone_acquire_ns().value_or(0);
     if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count()))
       return limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, ns);
@@ -88,7 +99,8 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
   const bool are_keys_free = r.job.key_count() > 1 ? waits.contended_share() < most_share ||
                                                          key_utilization(r) < negligible_share
                                                    : waits.key_share() < negligible_share;
-  if (r.job.burst > 0 || queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
+  if (r.job.burst > 0 || find_full_pool(r, waits) ||
+      queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
     return std::nullopt;
   const std::string share = precise_percent(r.self.queued_share);
@@ -135,8 +147,16 @@ std::optional<message> explain_backlog(result& r) {
       return message{"generator_fell_behind", {precise_percent(r.self.unserved_share)}};
     if (auto found = limit == resource::clients ? client_shortfall(r) : std::nullopt) return found;
   }
-  if (!v.saturated && r.self.queued_share > 0)
-    v.reasons.push_back({"waited_for_client", {precise_percent(r.self.queued_share)}});
+  const std::string share = precise_percent(r.self.queued_share);
+  if (r.job.sizes_clients && r.self.queued_share >= tail_share &&
+      !is_negligible(r.totals[series::queue_lag].sum_ns(), r.totals.waited_ns()) &&
+      !(has_passed && r.success_rate() == 1)) {
+    v.reasons.insert(
+        v.reasons.begin(),
+        {"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share, enough_clients(r)}});
+  } else if (!v.saturated && r.self.queued_share > 0) {
+    v.reasons.push_back({"waited_for_client", {share}});
+  }
   // With enough clients, the queue of such a key grows without a backlog.
   v.saturated = v.saturated || find_overloaded_key(r).has_value();
   return std::nullopt;

@@ -40,6 +40,8 @@ inline constexpr double notable_queue_share = 0.25;
 inline constexpr double saturated_cpu_share = 0.85;
 inline constexpr double saturated_fsync_share = 0.7;
 inline constexpr double full_key_share = 0.9;
+// More clients would soon wait for a pool whose connections are in use for this share of the time.
+inline constexpr double busy_pool_share = 0.7;
 // Healthy servers work this long for a write, and stall an average attempt for this long.
 inline constexpr double usual_step_ns = 2e6;
 inline constexpr double usual_stall_ns = 2e5;

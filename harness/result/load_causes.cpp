@@ -102,6 +102,28 @@ bool calls_slow_each_other(const wait_analysis& waits) {
   return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + usual_stall_ns;
 }
 
+// A lock that ends with its connection keeps that connection while it waits and holds.
+std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits) {
+  if (!r.job.connections.is_pool()) return std::nullopt;
+  const waited_times times = waits.times();
+  const bool keeps_connection =
+      r.lock_has.has(feature::session_bound) && !r.lock_has.has(feature::session_timeout);
+  const double used_ns =
+      keeps_connection ? waits.busy_ns() - total_ns(r, series::pool_wait) : times.in_calls;
+  const std::uint64_t size = r.job.connections.pool_size;
+  if (used_ns < busy_pool_share * static_cast<double>(r.window_ns) *
+                    static_cast<double>(size * r.job.instances))
+    return std::nullopt;
+  if (size < r.job.clients)
+    return cause{cause_kind::pool,
+                 {"bottleneck_pool", {waits.percent_in_pool(), fmt::to_string(size)}},
+                 resource::pool};
+  return cause{cause_kind::clients,
+               {"bottleneck_clients_and_pool",
+                {fmt::to_string(r.job.clients_in_all()), fmt::to_string(size)}},
+               resource::clients};
+}
+
 // Arrivals that are further apart than one turn at the lock meet only after a stall.
 std::optional<message> arrivals_without_contention(const result& r) {
   constexpr double share_due_to_stalls = 0.05;
@@ -156,8 +178,13 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
     return {cause_kind::unknown, {"bottleneck_not_committed", {fmt::to_string(failed)}}};
   }
   if (fails_without_overload(r)) {
-    return {has_kept_up ? cause_kind::none : cause_kind::unknown,
-            {"bottleneck_not_granted", {whole_percent(share_not_granted(r))}}};
+    const std::string share = whole_percent(share_not_granted(r));
+    const bool were_refused =
+        is_most(r.totals.counts[counter::refused_busy], r.totals.counts.not_granted());
+    if (were_refused && is_most(waits.contended_share(), share_not_granted(r)))
+      return {cause_kind::hot_key, {"bottleneck_gave_up", {share}}, resource::keys};
+    return {has_kept_up && were_refused ? cause_kind::none : cause_kind::unknown,
+            {"bottleneck_not_granted", {share}}};
   }
   if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < most_share ||
                       r.job.burst > 0 || r.job.clients_in_all() == 1)) {
@@ -175,7 +202,7 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
              {fmt::format("{:.0f}", std::floor(100 * thinking_share(r, waits)))}},
             resource::clients};
   }
-  if (has_room_for_clients(r, waits)) return too_few_clients(r);
+  if (has_room_for_clients(r, waits)) return find_full_pool(r, waits).value_or(too_few_clients(r));
   if (auto cpu = shared_cpu(r)) return *cpu;
   if (!r.client && !server_cpu_share(r)) {
     return {cause_kind::server, {"bottleneck_server", {whole_percent(waits.call_share())}}};
@@ -198,7 +225,7 @@ bool mostly_thinks(const result& r, const wait_analysis& waits) {
 // This is arithmetic, so it holds on any machine.
 std::optional<cause> oversized_burst(const result& r) {
   if (r.job.burst == 0 || r.totals.counts[counter::refused_deadline] == 0 ||
-      key_utilization(r) == 0)
+      key_utilization(r) == 0 || (r.job.connections.is_pool() && r.found.waits.contended == 0))
     return std::nullopt;
   const bool is_constant =
       r.job.hold.kind == config::distribution::shape::constant && r.job.operations.empty();

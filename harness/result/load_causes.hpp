@@ -19,6 +19,7 @@ bool mostly_thinks(const result& r, const wait_analysis& waits);
 
 // Each returns nothing unless the evidence shows this cause.
 std::optional<cause> refused_further_keys(const result& r);
+std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits);
 std::optional<cause> unindexed_rows(const result& r);
 std::optional<cause> oversized_burst(const result& r);
 

@@ -107,4 +107,18 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
   return outage(false, busy_ns * waiting * stall_ns / all_ns);
 }
 
+std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits) {
+  const auto worst = std::ranges::max_element(r.faults, {}, &fault_finding::blocked_ns);
+  if (worst == r.faults.end() || static_cast<double>(worst->blocked_ns) < shortest_outage_ns ||
+      worst->delay_ns > 0)
+    return std::nullopt;
+  const auto longest_ns =
+      static_cast<double>(std::min(worst->blocked_ns, r.job.shortest_wait().count()));
+  return cause{cause_kind::outage,
+               {"bottleneck_fault",
+                {fmt::format("{:.1f}", worst->at_s), tenths_of_seconds(worst->blocked_ns)}},
+               resource::outage,
+               waits.slower_than(negligible_share * longest_ns)[waits::part::free]};
+}
+
 }  // namespace lockmark::run

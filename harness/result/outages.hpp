@@ -17,4 +17,7 @@ bool confirms_outage(const result& r, const check::unserved_interval& i);
 // The longest outage as a cause, with the time that it cost.
 std::optional<cause> find_outage(const result& r, const wait_analysis& waits);
 
+// The injected fault after which some keys stayed blocked for longest, while others were granted.
+std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits);
+
 }  // namespace lockmark::run

@@ -157,13 +157,18 @@ class accountant {
     if (const auto outage = find_outage(r_, waits_);
         outage && !is_explained && !is_gap_explained_) {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
+    } else if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_explained) {
+      book(*fault, take_calls(fault->ns));
     }
     for (const auto& failure :
          {find_server_errors(r_), find_starved_role(r_), find_logged_errors(r_),
           refused_further_keys(r_), unindexed_rows(r_), oversized_burst(r_), find_refusals(r_)})
       book_rest(failure);
-    if (const auto slow = find_slow_server(r_, waits_))
-      book_on_keys(*slow, take_calls(slow->ns * all_calls_ns() / own_calls_ns()));
+    if (const auto slow = find_slow_server(r_, waits_)) {
+      const double share = slow->ns / (own_calls_ns() + left_.in_pool);
+      book_on_keys(*slow, take_calls(share * all_calls_ns()) +
+                              take_from({&left_.in_pool}, share * left_.in_pool));
+    }
     if (const auto pool = waits_.hidden_pool()) book_on_keys(*pool, take_calls(pool->ns));
   }
 

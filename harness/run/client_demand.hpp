@@ -23,8 +23,8 @@ double busy_clients(const arrival_load& load, duration latency);
 
 using config::clients_with_headroom;
 
-// The further clients that wait for busy keys, and so are lost to the arrivals that could be
-// served.
+// The further clients that wait for busy keys. Without them, arrivals would queue for a client,
+// where no timeout runs and those for free keys wait too.
 std::uint64_t clients_for_waiters(const config::job& job, std::uint32_t holders);
 
 // The load of a mix during its longest holds, for which all other arrivals may have to wait.

@@ -114,8 +114,7 @@ double busy_clients(const arrival_load& load, duration latency) {
 std::uint64_t clients_for_waiters(const config::job& job, std::uint32_t holders) {
   constexpr double tail_factor = 4;
   const bool has_readers = job.read_share > 0;
-  const bool blocks_others = has_readers ? job.read_share < 1 : job.key_count() > 1;
-  if (holders == 0 || !blocks_others || !job.trace_file.empty()) return 0;
+  if (holders == 0 || job.read_share == 1 || !job.trace_file.empty()) return 0;
   const double per_s = arrival_load_of(job, holders).attempts_per_s;
   double sum = 0, longest = 0;
   for (const config::key_load& key : config::key_loads_of(job)) {

@@ -20,12 +20,13 @@ Run = dict[str, Any]
 Play = Callable[[Case], Any]
 RELIEFS = ("clients", "pool", "keys", "hold", "retry", "rtt")
 # What a cause claims, by its kind. Any one of these reliefs confirms it.
-CLAIMS = {"clients": ["clients"], "hot_key": ["keys"], "pool": ["pool"],
+CLAIMS = {"clients": ["clients", "both"], "hot_key": ["keys", "hold"], "pool": ["pool"],
           "late_wake": ["retry", "trouble"], "slow_acquire": ["rtt", "trouble"],
           "slow_release": ["rtt", "trouble"], "server": ["trouble", "database"],
           "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness"]}
-ADVICE = {"clients": "--clients", "keys": "[Ss]plit|more keys", "pool": "Raise the size|larger pool",
-          "hold": "less time|shorter holds|Shorten its holds", "retry": "retry delay"}
+ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|more keys(?! and more)",
+          "pool": "Raise the size|larger pool", "both": "Raise both", "retry": "retry delay",
+          "hold": "less time|shorter holds|Shorten its holds"}
 
 
 def scaled(times: str, factor: float) -> str:
@@ -39,9 +40,9 @@ def relieved(case: Case, run: Run, name: str) -> Case | None:
     job["load"]["clients"] = run["run"]["clients_per_instance"]
     before = copy.deepcopy(other)
     parts = list(job.get("operations", {"": job}).values())
-    if name == "clients":
+    if name in ("clients", "both"):
         job["load"]["clients"] *= 8 if "loop" in job["load"] else 2
-    elif name == "pool" and "connections" in job:
+    if name in ("pool", "both") and "connections" in job:
         job["connections"] = f"pool({2 * int(job['connections'][5:-1])})"
     elif name in ("keys", "hold"):
         for part in parts:
@@ -68,6 +69,7 @@ class Metrics:
     p99: float
     mean: float
     worst_mean: float
+    is_burst: bool
 
     @staticmethod
     def of(run: Run) -> Metrics:
@@ -80,7 +82,8 @@ class Metrics:
         return Metrics(run["tps"] or 0, run["success_rate"] or 0,
                        min((g["success_rate"] for g in groups), default=1), seconds(tail),
                        seconds(whole["mean_ns"]),
-                       max((seconds(g["response"]["mean_ns"]) for g in groups), default=0))
+                       max((seconds(g["response"]["mean_ns"]) for g in groups), default=0),
+                       bool(run["burst"]))
 
     def improves_on(self, old: Metrics) -> bool:
         return (self.tps > 1.03 * old.tps or self.success > old.success + 0.003
@@ -88,7 +91,9 @@ class Metrics:
                 or self.mean < 0.9 * old.mean or self.worst_mean < 0.9 * old.worst_mean)
 
     def far_exceeds(self, old: Metrics) -> bool:
-        return (self.tps > 1.25 * old.tps or self.success > old.success + 0.05
+        # The TPS of a burst that never waits only shows the length of one hold.
+        has_more_tps = self.tps > 1.25 * old.tps and not (old.is_burst and old.mean < 0.01)
+        return (has_more_tps or self.success > old.success + 0.05
                 or (self.tps > 0.95 * old.tps and self.mean < min(old.mean / 2, old.mean - 0.01)))
 
 
@@ -122,7 +127,8 @@ class System:
         return after is not None and after.far_exceeds(self.metrics)
 
     def is_limited(self) -> bool:
-        return any(self.helps_much(name) for name in (*RELIEFS, "trouble"))
+        likely = CLAIMS.get(self.causes[0]["kind"], []) if self.causes else []
+        return any(self.helps_much(name) for name in sorted((*RELIEFS, "trouble"), key=lambda n: n not in likely))
 
     def check_causes(self) -> Iterator[str]:
         for cause in self.causes[:1]:
@@ -130,9 +136,9 @@ class System:
             if claims and not any(map(self.helps, claims)):
                 yield f"cause: {'/'.join(claims)} does not help against {self.text}"
             advised = [name for name, words in ADVICE.items() if re.search(words, cause["text"])]
-            for name in (name for name in advised if name not in claims and not self.helps(name)):
+            for name in (name for name in advised if not self.helps(name)):
                 yield f"advice: {name} does not help against {self.text}"
-            if cause["kind"] == "none" and "think" not in self.text:
+            if cause["kind"] == "none" and "think" not in self.text and not cause["tail"]:
                 for name in filter(self.helps_much, RELIEFS):
                     yield f"none: {name} helps much, against {self.text}"
         node = self.case.locks[LOCK].get("bad_node", {}).get("node")
@@ -152,8 +158,8 @@ class System:
             has_passed = "delay" not in self.case.locks[LOCK].get("bad_node", {})
             if has_passed and calm.success == 1 and calm.p99 < 0.05:
                 yield f"verdict: saturated, although the lock keeps up; {self.text}"
-        is_own_choice = "clients" not in load and "--clients" not in self.causes[0]["text"] if self.causes else False
-        if is_own_choice and self.helps_much("clients"):
+        is_own_choice = "clients" not in load and "--clients" not in self.text + str(verdict["reasons"])
+        if is_own_choice and self.run["durations"]["queue_lag"]["count"] and self.helps_much("clients"):
             yield f"clients: lockmark's choice is a hidden limit, behind {self.text}"
 
     def check_what_if(self, found: Run) -> Iterator[str]:

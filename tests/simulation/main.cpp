@@ -218,6 +218,7 @@ std::vector<lock_kind> model_locks(const json& world) {
     features has = feature::lease | feature::renewable;
     if (settings.contains("session_timeout"))
       has = feature::session_bound | feature::session_timeout;
+    if (settings.value("binds_connections", false)) has = has | feature::session_bound;
     if (settings.contains("permits")) has = has | feature::shared;
     if (settings.at("order") != "poll") has = has | feature::server_wait;
     if (settings.value("tokens", false)) has = has | feature::fencing_token;

@@ -66,11 +66,13 @@ def draw_trouble(draw: Random, job: Settings, lock: Settings) -> None:
     elif kind == "rtt":
         job["rtt"] = draw.choice(["4ms", "20ms"])
     elif kind == "killed" and lock["order"] != "poll" and "resource" not in job:
-        lock["session_timeout"] = 2
+        lock.update(session_timeout=2, binds_connections=False)
         job["load"]["instances"] = job["participants"] = 3
         job.update(session_timeout="2s", faults=[{"do": "kill", "who": "holder", "at": "1s"}])
     elif kind.endswith("node"):
         job["load"]["instances"] = lock["nodes"] = 3
+        if job.get("keys") != MANY_KEYS:  # a call in doubt could lock a busy key for its lease
+            job["command_timeout"] = "10s"
         stall = {"start": 2, "end": draw.choice([3.5, 4.5])}
         lock["bad_node"] = {"node": draw.randrange(3),
                             **({"delay": 0.015} if kind == "slow node" else stall)}
@@ -86,6 +88,8 @@ def draw_system(draw: Random, seed: int) -> Case:
         job.update(warmup="0s", stop={"duration": "8s"})
     if lock["order"] == "poll":  # with a fixed delay, the waiters of a burst retry together
         job["retry"] = draw.choice(["jittered(5ms, 20ms)", "fixed(100ms)", "fixed(5ms)"])
+        if "loop" in job["load"] and draw.random() < 0.15:
+            job["retry"] = "none"
     draw_keys(draw, job)
     draw_sharing(draw, job, lock)
     if draw.random() < 0.3:
