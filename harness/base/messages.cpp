@@ -200,9 +200,9 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_unknown", "unknown: no resource that lockmark measures was saturated",
              "未知：lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_pool",
-             "the connection pool: {} % of the wait was for one of its {} connections. Raise the "
-             "size in connections=pool(SIZE)",
-             "连接池：{} % 的等待时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
+             "the connection pool: {} % of the wait was for a connection from a pool of {}. "
+             "Raise the size in connections=pool(SIZE)",
+             "连接池：{} % 的等待时间在等待大小为 {} 的连接池。请增大 connections=pool(SIZE)"},
     sentence{"bottleneck_clients",
              "too few clients: nothing was saturated with {}. Raise --clients for more TPS",
              "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
@@ -227,7 +227,8 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_chosen_clients",
              "too few clients: lockmark chose {}, and {} % of the attempts waited for one. Use "
              "--clients {}",
-             "客户端过少：lockmark 选择了 {} 个，{} % 的尝试在等待客户端。请使用 --clients {}"},
+             "客户端过少：lockmark 选择了 {} 个，{} % 的尝试在等待客户端。请使用 --clients {}",
+             finding_type::waited_for_client},
     sentence{"too_few_clients_for_key",
              "the load was not delivered: the hottest key needs {}/s and allows {}/s, and the "
              "clients were too few even for the other keys; --clients {} would serve those",
@@ -263,9 +264,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "读者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而写者只等待 {}"},
     sentence{"chosen_clients",
              "lockmark chose {} clients, and {} % of the attempts waited for one before their "
-             "timeout began; use --clients {}",
+             "timeout began; --clients sets another number",
              "lockmark 选择了 {} 个客户端，{} % 的尝试在超时计时开始前等待客户端；"
-             "请使用 --clients {}",
+             "可用 --clients 另行设定",
              finding_type::waited_for_client},
     sentence{"bottleneck_clients_and_pool",
              "too few clients: there were {}, and they kept their pool of {} busy. Raise both "

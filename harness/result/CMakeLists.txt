@@ -27,4 +27,5 @@ set_source_files_properties(build_info.cpp PROPERTIES
 lockmark_test_library(lm_sample_result SOURCES testing/sample_result.cpp USES lm_run)
 lockmark_test(result_test
   SOURCES bottleneck_test.cpp fault_recovery_test.cpp folder_test.cpp result_json_test.cpp
+    unserved_findings_test.cpp
   USES lm_sample_result LABELS unit)

@@ -1,7 +1,10 @@
 #include "harness/result/bottleneck.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "harness/result/load_causes.hpp"
 #include "harness/result/server_causes.hpp"
 #include "harness/result/writes.hpp"
 
@@ -54,7 +57,13 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   found.is_in_requests =
       found.kind == cause_kind::slow_acquire || found.kind == cause_kind::slow_release ||
       (found.kind == cause_kind::late_wake && !found.advice.is(finding_type::late_retry));
-  // The lock's own queue is then shorter than its users would make it.
+  const bool was_delivered = r.job.arrives_by_rate() && !r.verdict.incomplete && !r.paced &&
+                             r.self.unserved_share <= tail_share;
+  if (found.kind == cause_kind::clients && was_delivered &&
+      !found.advice.is(finding_type::waited_for_client) && !find_full_pool(r, waits))
+    found.advice = {"bottleneck_clients_queued",
+                    {fmt::format("{:.3g}", 100 * r.self.queued_share)}};
+  // A limit of lockmark's own choice goes first.
   if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients)
     std::swap<cause>(found, *found.second);
   const std::optional<cause> tail = cause_of_tail(r, waits);

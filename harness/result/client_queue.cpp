@@ -103,12 +103,11 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
       queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
     return std::nullopt;
-  const std::string share = precise_percent(r.self.queued_share);
-  if (r.job.sizes_clients)
-    return limit({"bottleneck_chosen_clients", {clients, share, enough_clients(r)}}, queued_ns);
-  return r.verdict.saturated
-             ? limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, queued_ns)
-             : limit({"bottleneck_clients_queued", {share}}, queued_ns);
+  if (!r.job.sizes_clients)
+    return limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, queued_ns);
+  return limit({"bottleneck_chosen_clients",
+                {clients, precise_percent(r.self.queued_share), enough_clients(r)}},
+               queued_ns);
 }
 
 // This is arithmetic, so it holds on any machine.
@@ -151,9 +150,8 @@ std::optional<message> explain_backlog(result& r) {
   if (r.job.sizes_clients && r.self.queued_share >= tail_share &&
       !is_negligible(r.totals[series::queue_lag].sum_ns(), r.totals.waited_ns()) &&
       !(has_passed && r.success_rate() == 1)) {
-    v.reasons.insert(
-        v.reasons.begin(),
-        {"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share, enough_clients(r)}});
+    v.reasons.insert(v.reasons.begin(),
+                     {"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share}});
   } else if (!v.saturated && r.self.queued_share > 0) {
     v.reasons.push_back({"waited_for_client", {share}});
   }

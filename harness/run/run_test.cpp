@@ -161,7 +161,7 @@ options: {delay: 1ms, stall_at: 10s, stall_for: )";
   EXPECT_LE(p99(stalled, series::response), 1'400'000'000);
   EXPECT_LT(p99(stalled, series::service), 2 * p99(calm, series::service));
   EXPECT_GT(stalled.totals[series::queue_lag].count(), 1000);
-  EXPECT_TRUE(stalled.verdict.saturated);
+  EXPECT_FALSE(stalled.verdict.saturated) << "the stall has passed";
   EXPECT_NEAR(static_cast<double>(stalled.found.longest_gap_ns), 1.4e9, 0.01e9);
   EXPECT_NEAR(static_cast<double>(stalled.found.gap_began_ns - stalled.window_start_ns), 10e9, 2e7);
 }

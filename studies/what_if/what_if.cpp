@@ -164,8 +164,8 @@ class experimenter {
 
   std::string method(const run::result& r) const {
     const std::string runs =
-        job_.burst > 0 ? "the burst" : "runs of " + report::duration_text(length_.count());
-    return fmt::format("Means of {} interleaved rounds of {}{}{}, with 95 % intervals.{}",
+        job_.burst > 0 ? "bursts" : "runs of " + report::duration_text(length_.count());
+    return fmt::format("Means of {} interleaved {}{}{}, with 95 % intervals.{}",
                        unchanged_.samples.size(), runs,
                        r.job.stages.empty() ? "" : " at the highest load of the stages",
                        r.job.faults.empty() ? "" : ", without the job's faults",

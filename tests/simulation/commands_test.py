@@ -64,6 +64,11 @@ class Commands(unittest.TestCase):
     def test_a_planted_cause_is_named_and_its_advice_helps(self):
         self.play("cause", range(80))
 
+    def test_explanations_survive_their_experiment_and_name_most_limits(self):
+        seen = self.play("explain", range(150))
+        self.assertGreaterEqual(seen["named"], 0.7 * seen["limited"], seen)
+        self.assertGreaterEqual(seen["named with what-if"], 0.9 * seen["limited"], seen)
+
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1])

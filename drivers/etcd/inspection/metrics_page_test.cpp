@@ -60,7 +60,9 @@ double round_trip_ms(std::initializer_list<std::pair<int, double>> peers) {
   }
   server_counters found;
   report_member(text, "a", found);
-  return static_cast<double>(found["report.last.us.21the round trip between the members@a"]) / 1000;
+  return static_cast<double>(found["report.last.us.replication/delays_writes/"
+                                   "the round trip between the members@a"]) /
+         1000;
 }
 
 // The samples are from the first minutes of two members with a round trip of about 43.5 ms.

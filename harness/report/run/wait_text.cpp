@@ -49,6 +49,9 @@ json wait_sentence(const stored::waits_section& waits) {
 json backlog_note(const stored::run_record& run) {
   constexpr double notable_share = 0.2;
   const stored::bottleneck_section& b = run.verdict.bottleneck;
+  if (b.kind == "pool" && b.second.kind.empty() && run.verdict.saturated &&
+      run.durations.queue_lag.count > 0)
+    return "the other queued time was for the clients that these attempts occupied";
   const bool is_explained =
       b.second.kind == "clients" || b.second.kind == "pool" || b.second.kind == "hot_key";
   if (!run.waits.all || run.waits.all->queued < notable_share || b.kind != "hot_key" ||

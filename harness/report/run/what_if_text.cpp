@@ -31,7 +31,7 @@ sheet_cell effect_cell(const stored::effect& e, number_text text) {
     low.resize(low.size() - unit.size());
     high.resize(high.size() - unit.size());
   }
-  cell.range = fmt::format("({} to {})", low, high);
+  cell.range = fmt::format(" ({} to {})", low, high);
   return cell;
 }
 
