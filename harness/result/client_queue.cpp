@@ -56,7 +56,7 @@ bool has_backlog_passed(const result& r) {
   const double served_share =
       static_cast<double>(r.found.grants) /
       static_cast<double>(std::max<std::uint64_t>(1, r.totals.counts.due()));
-  if (gap_ns >= shortest_outage_ns && r.self.unserved_share <= tail_share && r.job.burst == 0 &&
+  if (has_one_stall(r) && r.self.unserved_share <= tail_share && r.job.burst == 0 &&
       served_share > 1 - ((1 - negligible_share) * gap_ns / static_cast<double>(r.window_ns)) &&
       r.job.stages.empty() && is_negligible(r.totals[series::hold].max_ns(), gap_ns))
     return true;

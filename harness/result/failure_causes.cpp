@@ -36,8 +36,7 @@ std::string connections_text(const result& r) {
       use->end >= static_cast<std::int64_t>(r.job.clients_in_all())) {
     return "";
   }
-  return fmt::format(". The {} clients have {} connections, so their pool may be exhausted",
-                     r.job.clients_in_all(), use->end);
+  return fmt::format(". The {} clients have {} connections", r.job.clients_in_all(), use->end);
 }
 
 }  // namespace

@@ -48,9 +48,7 @@ message describe_outage(const result& r, bool has_failed) {
   if (server_kept_replying(r)) return {"bottleneck_no_grant", {length}};
   const bool has_ended = found.gap_began_ns + found.longest_gap_ns + check::prompt_ns <
                          r.window_start_ns + r.window_ns;
-  const auto alike = std::ranges::count_if(
-      found.gaps, [&found](const gap& g) { return is_most(g.length_ns, found.longest_gap_ns); });
-  const bool has_passed = has_ended && alike == 1 && r.success_rate() == 1;
+  const bool has_passed = has_ended && has_one_stall(r) && r.success_rate() == 1;
   return has_passed ? message{"bottleneck_passing_stall", {length, start}}
                     : message{"bottleneck_stall", {length}};
 }

@@ -260,8 +260,9 @@ class accountant {
     const std::string size = fmt::to_string(r_.job.connections.pool_size);
     const waits::split all = r_.found.waits.all();
     const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
-    const bool is_full_of_waiters = r_.lock_has.has(feature::server_wait) &&
-                                    with_connection_ns > sum_of(series::hold) + left_.in_calls;
+    const bool is_full_of_waiters =
+        r_.lock_has.has(feature::server_wait) &&
+        with_connection_ns > sum_of(series::hold) + all[waits::part::free];
     const std::string key = waits_.hottest_key();
     book(is_full_of_waiters
              ? cause{cause_kind::hot_key,

@@ -84,6 +84,13 @@ std::string key_name(const result& r, std::uint32_t key) {
   return fmt::format("k{}", key);
 }
 
+bool has_one_stall(const result& r) {
+  const std::int64_t longest_ns = r.found.longest_gap_ns;
+  const auto is_alike = [longest_ns](const gap& g) { return is_most(g.length_ns, longest_ns); };
+  return static_cast<double>(longest_ns) >= shortest_outage_ns &&
+         std::ranges::count_if(r.found.gaps, is_alike) == 1;
+}
+
 double busiest_key_share(const result& r, double turn_ns) {
   if (r.holders == 0 || r.window_ns <= 0 ||
       (r.found.waits.contended <= 0 && r.rows.place != row_place::only_rows))
@@ -219,7 +226,11 @@ std::optional<cause> wait_analysis::late_wake_up() const {
   if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic) ||
       !releases_free_their_keys(r_))
     return std::nullopt;
-  const double gap_ns = profile_.handoff_ns / profile_.handoffs;
+  // A single stall delays every waiter, and says nothing about the other hand-offs.
+  const double stalled_ns =
+      has_one_stall(r_) ? static_cast<double>(r_.found.longest_gap_ns) * r_.job.active_clients()
+                        : 0;
+  const double gap_ns = std::max(0.0, profile_.handoff_ns - stalled_ns) / profile_.handoffs;
   // Not the mean of uncontended acquires, because they wait too if a release takes effect late. If
   // no lone call was timed, even the fastest acquire may have waited.
   const auto fastest_ns = static_cast<double>(r_.totals[series::service].min_ns());
@@ -240,7 +251,8 @@ std::optional<cause> wait_analysis::late_wake_up() const {
   // A client that takes the key again at once hides the gaps from the mean.
   const auto wanted_ns = static_cast<double>(r_.found.idle_while_wanted_ns + r_.found.held_ns);
   const double idle_ns = static_cast<double>(r_.found.idle_while_wanted_ns) -
-                         (2 * call_ns * static_cast<double>(r_.found.grants));
+                         (2 * call_ns * static_cast<double>(r_.found.grants)) -
+                         (stalled_ns / r_.job.active_clients());
   if (!retries_explain || pause_ns < slow_tail_factor * call_ns ||
       idle_ns < named_wait_share * wanted_ns || wanted_ns <= 0)
     return std::nullopt;

@@ -12,6 +12,9 @@ namespace lockmark::run {
 // "k7", or the name that the key has in the run's trace.
 std::string key_name(const result& r, std::uint32_t key);
 
+// Whether one gap between grants was long, and far longer than all others.
+bool has_one_stall(const result& r);
+
 // The share of the time for which the most awaited key is needed, if each attempt has it for
 // `turn_ns`.
 double busiest_key_share(const result& r, double turn_ns);

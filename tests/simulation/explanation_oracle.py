@@ -21,7 +21,7 @@ Play = Callable[[Case], Any]
 RELIEFS = ("clients", "pool", "keys", "hold", "retry", "rtt")
 # What a cause claims, by its kind. Any one of these reliefs confirms it.
 CLAIMS = {"clients": ["clients", "both"], "hot_key": ["keys", "hold"], "pool": ["pool"],
-          "late_wake": ["retry", "trouble"], "slow_acquire": ["rtt", "trouble"],
+          "late_wake": ["retry"], "slow_acquire": ["rtt", "trouble"],
           "slow_release": ["rtt", "trouble"], "server": ["trouble", "database"],
           "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness"]}
 ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|more keys(?! and more)",
@@ -37,7 +37,7 @@ def relieved(case: Case, run: Run, name: str) -> Case | None:
     """The system with one change, or None if it has nothing of that kind."""
     other = copy.deepcopy(case)
     job, lock = other.job, other.locks[LOCK]
-    job["load"]["clients"] = run["run"]["clients_per_instance"]
+    job["load"].setdefault("clients", run["run"]["clients_per_instance"])
     before = copy.deepcopy(other)
     parts = list(job.get("operations", {"": job}).values())
     if name in ("clients", "both"):
@@ -114,13 +114,21 @@ class System:
             raise RuntimeError(f"seed {case.seed} has no result: {played.text}")
         return run
 
-    def measure(self, name: str) -> Metrics | None:
-        case = relieved(self.case, self.run, name)
-        return Metrics.of(self.result_of(case)) if case else None
+    def measure(self, *names: str) -> Metrics | None:
+        """Makes all the changes. None if the last one does not apply."""
+        case, changed = self.case, None
+        for name in names:
+            changed = relieved(case, self.run, name)
+            case = changed or case
+        return Metrics.of(self.result_of(changed)) if changed else None
 
-    def helps(self, name: str) -> bool:
+    def helps(self, name: str, first: str = "") -> bool:
+        """The relief of a second cause may help only once that of the first is in place."""
         after = self.after(name)
-        return after is not None and after.improves_on(self.metrics)
+        if after is None or after.improves_on(self.metrics):
+            return after is not None
+        before, both = (self.after(first), self.after(first, name)) if first else (None, None)
+        return before is not None and both is not None and both.improves_on(before)
 
     def helps_much(self, name: str) -> bool:
         after = self.after(name)
@@ -131,13 +139,16 @@ class System:
         return any(self.helps_much(name) for name in sorted((*RELIEFS, "trouble"), key=lambda n: n not in likely))
 
     def check_causes(self) -> Iterator[str]:
-        for cause in self.causes[:1]:
+        first = ""
+        for cause in self.causes:
             claims = CLAIMS.get(cause["kind"], [])
-            if claims and not any(map(self.helps, claims)):
+            confirmed = next((name for name in claims if self.helps(name, first)), "")
+            if claims and not confirmed:
                 yield f"cause: {'/'.join(claims)} does not help against {self.text}"
-            advised = [name for name, words in ADVICE.items() if re.search(words, cause["text"])]
-            for name in (name for name in advised if not self.helps(name)):
-                yield f"advice: {name} does not help against {self.text}"
+            for name, words in ADVICE.items():
+                if re.search(words, cause["text"]) and not self.helps(name, first):
+                    yield f"advice: {name} does not help against {self.text}"
+            first = confirmed
             if cause["kind"] == "none" and "think" not in self.text and not cause["tail"]:
                 for name in filter(self.helps_much, RELIEFS):
                     yield f"none: {name} helps much, against {self.text}"

@@ -62,7 +62,8 @@ def draw_trouble(draw: Random, job: Settings, lock: Settings) -> None:
     if "burst" in job["load"] and kind != "rtt":
         return
     if kind == "stall":
-        job["faults"] = [{"do": "stall", "who": "servers", "at": "2s", "for": "600ms"}]
+        job["faults"] = [{"do": "stall", "who": "servers", "at": "2s",
+                          "for": draw.choice(["300ms", "600ms", "2s"])}]
     elif kind == "rtt":
         job["rtt"] = draw.choice(["4ms", "20ms"])
     elif kind == "killed" and lock["order"] != "poll" and "resource" not in job:
