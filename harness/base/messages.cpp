@@ -35,10 +35,10 @@ constexpr auto sentences = std::to_array<sentence>({
              "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请缩短持有时间，"
              "或同时增加键和客户端"},
     sentence{"bottleneck_slow_on_hot_key",
-             "slow calls on a hot key: {} % of the wait was behind holders. Even without other "
-             "load, an acquire takes {} and a release {}",
-             "热点键上的调用缓慢：{} % 的等待时间在等待持有者。即使没有其他负载，加锁也需要 {}，"
-             "释放需要 {}"},
+             "slow calls on a hot key: {} % of the wait was behind holders and their releases. "
+             "Even without other load, an acquire takes {} and a release {}",
+             "热点键上的调用缓慢：{} % 的等待时间在等待持有者及其释放。即使没有其他负载，"
+             "加锁也需要 {}，释放需要 {}"},
     sentence{"bottleneck_slow_acquire",
              "slow calls: every acquire is slow. Even without other load it takes {}, and a "
              "release takes {}",
@@ -240,9 +240,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "was served",
              "一次短暂的停顿：{} s 内未授予任何锁，始于 {} s，之后所有尝试均得到处理"},
     sentence{"bottleneck_server_outage",
-             "an outage of one server: no lock was granted for {} s, from {} s, and {} errors "
-             "name only {}",
-             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，{} 个错误只指向 {}"},
+             "an outage of one server: no lock was granted for {} s, from {} s, and the errors "
+             "({}) name only {}",
+             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，错误（{} 个）只指向 {}"},
     sentence{"bottleneck_failing_server",
              "one server, {}: {} of the {} errors name it, such as: {}",
              "单台服务器 {}：{}/{} 个错误指向它，例如：{}"},
@@ -276,6 +276,20 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"bottleneck_fault",
              "the injected fault at {} s: some keys were not granted again for {} s",
              "在 {} s 注入的故障：一些键在 {} s 内未再被授予"},
+    sentence{"bottleneck_stalled_server",
+             "one server, {}: its clients waited for at least {} s without a lock, unlike those "
+             "of the other servers",
+             "单台服务器 {}：其客户端至少等待 {} s 未获得锁，其他服务器的客户端则正常"},
+    sentence{"bottleneck_stalled_period",
+             "unknown: calls stalled in one period, which ended at {} s, and no single server "
+             "stood out",
+             "未知：调用在一段时间内停顿，该时段结束于 {} s，且没有哪台服务器特别突出"},
+    sentence{"bottleneck_hot_key_calls",
+             "a hot key: {} % of the wait was behind holders and their releases, mostly of {}. "
+             "Their calls take far longer than their holds. Use more keys",
+             "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。其调用耗时远超持有时间。"
+             "请增加键的数量",
+             finding_type::key_queue},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",

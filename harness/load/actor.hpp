@@ -101,6 +101,10 @@ class actor final : public client {
   time_point finished_at() const { return finished_; }
   // Returns the calls since the last time.
   call_totals take_calls() { return std::exchange(calls_, {}); }
+  // Whether it is in a call that it made before this time.
+  bool is_in_call_since(time_point since) const {
+    return due() != time_point::max() && sent_ < since;
+  }
   // Draws a think time.
   duration think() { return stage_.job.think.sample(random_); }
 

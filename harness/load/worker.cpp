@@ -576,12 +576,18 @@ void worker::end_interval(time_point now) {
 
 // A session leaves a server that stalls, so an interval's calls count for the one it began with.
 void worker::record_visits(time_point now) {
+  const time_point since = from_ns(recorder_.current().start_ns);
   for (std::size_t n = 0; n < visits_.size(); ++n) {
     node_visit& visit = visits_[n];
     if (visit.server.empty()) continue;
     visit.calls = {};
-    for (std::size_t c = n * setup_.job.clients; c < (n + 1) * setup_.job.clients; ++c)
+    bool has_waited = false;
+    for (std::size_t c = n * setup_.job.clients; c < (n + 1) * setup_.job.clients; ++c) {
       visit.calls += slots_[c]->who.take_calls();
+      has_waited = has_waited || slots_[c]->who.is_in_call_since(since);
+    }
+    if (has_waited && visit.calls.acquires + visit.calls.releases == 0)
+      visit.calls.silent_ns = setup_.window.overlap_ns(to_ns(since), to_ns(now));
     add_visit(recorder_.current().visits, visit);
     if (std::string server = sessions_[n]->server(); server != visit.server)
       visit = {visit.instance, to_ns(now), std::move(server)};

@@ -271,7 +271,7 @@ template <class Bytes, class Visit>
 void pass_numbers_of_visit(Bytes& bytes, Visit& v) {
   bytes.pass(v.instance);
   for (auto* n : {&v.since_ns, &v.calls.acquires, &v.calls.acquire_ns, &v.calls.releases,
-                  &v.calls.release_ns})
+                  &v.calls.release_ns, &v.calls.silent_ns})
     bytes.pass(*n);
 }
 

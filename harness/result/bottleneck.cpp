@@ -18,7 +18,10 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   const auto p99_ns = static_cast<double>(r.self.reported_p99_ns);
   const double usual_ns = std::max(
       slow_tail_ns, most_share * slow_tail_factor * static_cast<double>(r.self.reported_p50_ns));
-  if (p99_ns < usual_ns || slowest.attempts <= 1 || has_harmful_faults(r.job)) return std::nullopt;
+  if (p99_ns < usual_ns || slowest.attempts <= 1) return std::nullopt;
+  const cause behind_holders{cause_kind::hot_key, {"tail_behind_holders", {}}};
+  if (has_harmful_faults(r.job))
+    return slowest.share(part::held) >= most_share ? std::optional(behind_holders) : std::nullopt;
   const auto stall = find_server_stall(r, analysis);
   const bool fits_stall =
       stall && is_most(stall->each_ns, p99_ns) && is_most(stall->why.ns, slowest.attempts * p99_ns);
@@ -34,9 +37,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   }
   if (slowest.share(part::queued) >= most_share)
     return std::nullopt;  // a consequence of other waits
-  if (slowest[part::held] >= slowest[part::free] + slowest[part::releasing]) {
-    return cause{cause_kind::hot_key, {"tail_behind_holders", {}}};
-  }
+  if (slowest[part::held] >= slowest[part::free] + slowest[part::releasing]) return behind_holders;
   std::optional<cause> stalled = analysis.stalled_calls();
   if (stalled && is_most(stalled->ns, slowest[part::free])) return stalled;
   return analysis.late_wake_up();

@@ -30,7 +30,8 @@ std::string enough_clients(const result& r) {
   const double served_share = std::max(tail_share, 1 - r.self.unserved_share);
   const double busy = std::max({r.self.least_clients, mean_busy_clients(r) / served_share,
                                 static_cast<double>(r.job.clients_in_all())});
-  return fmt::to_string(config::clients_with_headroom(busy) + r.self.clients_for_waiters);
+  const std::uint64_t all = config::clients_with_headroom(busy) + r.self.clients_for_waiters;
+  return fmt::to_string((all + r.job.instances - 1) / r.job.instances * r.job.instances);
 }
 
 std::optional<message> client_shortfall(const result& r) {
@@ -84,8 +85,10 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
     // A dropped arrival would have waited for at least one attempt.
     const double ns =
         queued_ns + static_cast<double>(r.totals[series::timer_lag].sum_ns()) + waits.busy_ns() + 1;
-    if (const auto pool = find_full_pool(r, waits); pool && pool->kind == cause_kind::clients)
-      return limit(pool->advice, ns);
+    if (find_full_pool(r, waits))
+      return limit(
+          {"bottleneck_clients_and_pool", {clients, fmt::to_string(r.job.connections.pool_size)}},
+          ns);
     const double lone_ns = waits.lone_acquire_ns().value_or(0);
     if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count()))
       return limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, ns);

@@ -105,7 +105,7 @@ std::optional<cause> find_refusals(const result& r) {
 
 // A role starves if most of its attempts fail, or wait for much of the run, unlike the other's.
 std::optional<cause> find_starved_role(const result& r) {
-  if (r.totals.roles.empty()) return std::nullopt;
+  if (r.totals.roles.empty() || r.found.waits.contended <= 0) return std::nullopt;
   const auto median_ns = [](const operation_totals& role) {
     return static_cast<double>(role.responses().at_quantile(0.5).value_ns);
   };
@@ -117,6 +117,7 @@ std::optional<cause> find_starved_role(const result& r) {
         !is_negligible(other.counts.not_granted(), other.counts.due()))
       continue;
     const bool waited_long =
+        r.job.burst == 0 &&
         median_ns(role) >= notable_queue_share * static_cast<double>(r.window_ns);
     if (is_most(granted, due) && !(waited_long && is_negligible(median_ns(other), median_ns(role))))
       continue;

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <map>
 
+#include "harness/check/progress_thresholds.hpp"
 #include "harness/config/url.hpp"
 #include "harness/result/phrases.hpp"
 
@@ -23,9 +24,35 @@ double mean_ns(std::int64_t ns, std::int64_t calls) {
   return static_cast<double>(ns) / static_cast<double>(std::max<std::int64_t>(1, calls));
 }
 
+// The waiting beyond that of a usual interval, if it has only one peak.
+struct episode {
+  double excess_ns = 0;
+  double until_s = 0;
+};
+
+std::optional<episode> only_episode(const std::vector<timeline_point>& timeline) {
+  std::vector<double> waits;
+  waits.reserve(timeline.size());
+  for (const timeline_point& p : timeline) waits.push_back(p.waited_ns);
+  if (waits.empty()) return std::nullopt;
+  std::ranges::sort(waits);
+  const double usual_ns = waits[waits.size() / 2];
+  const auto is_high = [&](const timeline_point& p) {
+    return p.waited_ns > clear_factor * usual_ns && !is_negligible(p.waited_ns, waits.back());
+  };
+  episode found;
+  for (const timeline_point& p : timeline) {
+    if (!is_high(p)) continue;
+    if (found.excess_ns > 0 && p.at_s > found.until_s + to_seconds(duration{check::reconnect_ns}))
+      return std::nullopt;
+    found = {found.excess_ns + p.waited_ns - usual_ns, p.at_s + p.length_s};
+  }
+  return found.excess_ns > 0 ? std::optional(found) : std::nullopt;
+}
+
 }  // namespace
 
-std::optional<failing_server> find_failing_server(const result& r) {
+std::optional<failing_server> find_failing_server(const result& r, std::uint64_t fewest_errors) {
   const auto url = config::split_url(r.target);
   if (!url || url->hosts.size() < 2) return std::nullopt;
   std::optional<failing_server> found;
@@ -37,7 +64,7 @@ std::optional<failing_server> find_failing_server(const result& r) {
       each.errors += e.count;
     }
     const auto all = static_cast<double>(r.totals.errors.total());
-    if (each.errors < fewest_failures || static_cast<double>(each.errors) < one_server_share * all)
+    if (each.errors < fewest_errors || static_cast<double>(each.errors) < one_server_share * all)
       continue;
     if (found) return std::nullopt;  // the errors list several servers
     found = std::move(each);
@@ -81,6 +108,30 @@ std::optional<cause> find_slow_server(const result& r, const wait_analysis& wait
       {"bottleneck_slow_server", {slowest.first, rough_time(slow_ns), rough_time(next_ns)}},
       resource::server,
       calls * (slow_ns - next_ns)};
+}
+
+std::optional<cause> find_cluster_stall(const result& r) {
+  std::map<std::string, std::int64_t> silent_ns;
+  for (const auto& [start, visit] : r.totals.visits)
+    silent_ns[visit.server] = std::max(silent_ns[visit.server], visit.calls.silent_ns);
+  const std::optional<episode> stall = only_episode(r.timeline);
+  if (silent_ns.size() < 2 || !stall) return std::nullopt;
+  const auto worst =
+      *std::ranges::max_element(silent_ns, {}, [](const auto& s) { return s.second; });
+  const waits::split tail = r.found.waits.slowest();
+  const double in_calls_ns = tail[waits::part::free] + tail[waits::part::releasing];
+  if (worst.second == 0 || in_calls_ns < tail[waits::part::held]) return std::nullopt;
+  const auto is_alike = [&worst](const auto& s) { return is_most(s.second, worst.second); };
+  if (std::ranges::count_if(silent_ns, is_alike) > 1) {
+    return cause{cause_kind::unknown,
+                 {"bottleneck_stalled_period", {fmt::format("{:.1f}", stall->until_s)}},
+                 resource::stalls,
+                 stall->excess_ns};
+  }
+  return cause{cause_kind::server,
+               {"bottleneck_stalled_server", {worst.first, tenths_of_seconds(worst.second)}},
+               resource::stalls,
+               stall->excess_ns};
 }
 
 std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns) {

@@ -14,13 +14,18 @@ struct failing_server {
   std::uint64_t errors = 0;
   std::string example;  // the most common of them
 };
-std::optional<failing_server> find_failing_server(const result& r);
+std::optional<failing_server> find_failing_server(const result& r,
+                                                  std::uint64_t fewest_errors = fewest_failures);
 
 // The same as a cause, if the errors are many.
 std::optional<cause> find_server_errors(const result& r);
 
 // The member through which calls took far longer than through any other.
 std::optional<cause> find_slow_server(const result& r, const wait_analysis& waits);
+
+// One period in which the calls to a cluster took far longer than in the rest of the run, although
+// their keys were free. It names the member whose clients alone got no replies.
+std::optional<cause> find_cluster_stall(const result& r);
 
 // The member that the client was connected to at that time. Empty if it is unknown, or if no client
 // was connected to another one.

@@ -41,7 +41,7 @@ message describe_outage(const result& r, bool has_failed) {
   const findings& found = r.found;
   const std::string length = tenths_of_seconds(found.longest_gap_ns);
   const std::string start = tenths_of_seconds(found.gap_began_ns - r.window_start_ns);
-  if (const auto server = find_failing_server(r))
+  if (const auto server = find_failing_server(r, 1))
     return {"bottleneck_server_outage",
             {length, start, fmt::to_string(server->errors), server->address}};
   if (has_failed) return {r.client ? "bottleneck_no_return" : "bottleneck_no_reply", {length}};

@@ -67,7 +67,8 @@ class accountant {
     if (const auto key = find_overloaded_key(r_);
         key && r_.job.key_count() > 1 && std::ranges::none_of(named, is_failure)) {
       std::erase_if(named, [](const cause& c) { return c.advice.is(finding_type::key_queue); });
-      named.insert(named.begin(), *key);
+      const bool was_felt = named.empty() || waits_.key_share() >= negligible_share;
+      named.insert(named.begin() + (was_felt ? 0 : 1), *key);
       named.resize(std::min(named.size(), most_named));
     }
     if (named.empty()) named.push_back(without_saturation(r_, waits_));
@@ -159,6 +160,11 @@ class accountant {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     } else if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_explained) {
       book(*fault, take_calls(fault->ns));
+    } else if (const auto stall = find_cluster_stall(r_);
+               stall && !is_explained && !is_gap_explained_) {
+      const double ns = take_from(
+          {&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool}, stall->ns);
+      book(*stall, ns + take_any(stall->ns - ns));
     }
     for (const auto& failure :
          {find_server_errors(r_), find_starved_role(r_), find_logged_errors(r_),

@@ -243,10 +243,10 @@ std::optional<cause> wait_analysis::late_wake_up() const {
   const bool retries_explain = r_.job.retry.kind != config::retry_policy::shape::none &&
                                r_.job.max_retries != 0U && reaches_tail(retries, first_tries) &&
                                is_most(pause_ns, gap_ns);
-  const double handoffs_ns = scale_ * idle_handoff_ns();
+
   if (gap_ns >= std::max(usual_step_ns, clear_factor * call_ns)) {
     const char* const id = retries_explain ? "bottleneck_late_retry" : "bottleneck_late_wake";
-    return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys, handoffs_ns};
+    return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys};
   }
   // A client that takes the key again at once hides the gaps from the mean.
   const auto wanted_ns = static_cast<double>(r_.found.idle_while_wanted_ns + r_.found.held_ns);
@@ -261,7 +261,7 @@ std::optional<cause> wait_analysis::late_wake_up() const {
                 {whole_percent(static_cast<double>(r_.found.idle_while_wanted_ns) / wanted_ns),
                  rough_time(pause_ns)}},
                resource::keys,
-               std::max(handoffs_ns, scale_ * wait_ns_ * idle_ns / wanted_ns)};
+               scale_ * wait_ns_ * idle_ns / wanted_ns};
 }
 
 // The time of a lone call explains a wait only if calls under load take about as long.
@@ -319,9 +319,20 @@ cause wait_analysis::hot_key() const {
   if (auto blamed = long_operation(r_))
     return {cause_kind::hot_key, std::move(*blamed), resource::keys};
   const std::string key = hottest_key();
+  const stats::histogram& holds = r_.totals[series::hold];
+  const auto& writes = r_.totals.writes.calls;
+  const double turn_ns = (holds.empty() ? 0 : holds.mean_ns()) + median_ns(r_, series::release);
+  const double own_ns = turn_ns - median_ns(r_, series::release) - (writes ? writes->mean_ns() : 0);
+  if (own_ns < notable_queue_share * turn_ns) {
+    return {
+        cause_kind::hot_key,
+        {"bottleneck_hot_key_calls", {percent_behind_holders(), key.empty() ? "busy keys" : key}},
+        resource::keys};
+  }
+  const std::string held = whole_percent(sums_.share(part::held));
   return {cause_kind::hot_key,
-          key.empty() ? message{"bottleneck_hot_keys", {percent_behind_holders()}}
-                      : message{"bottleneck_hot_key", {percent_behind_holders(), key}},
+          key.empty() ? message{"bottleneck_hot_keys", {held}}
+                      : message{"bottleneck_hot_key", {held, key}},
           resource::keys};
 }
 

@@ -265,6 +265,7 @@ stability stability_of(const std::vector<timeline_point>& timeline) {
 std::vector<message> result::starvation() const {
   std::vector<message> all;
   if (job.is_standby() || job.burst > 0) return all;  // each client makes about one attempt
+  if (how == ending::interrupted && found.grants == 0) return all;
   if (found.clients.never_granted > 0) {
     all.push_back({"never_granted",
                    {fmt::format("{}", found.clients.attempted),

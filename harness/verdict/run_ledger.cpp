@@ -24,7 +24,9 @@ constexpr const char* unexcused_errors = "errors";
 // Two digits, which neither round up to least_usual_success nor down to zero.
 std::string success_percent(double share) {
   const double percent = 100 * share;
-  return fmt::format("{:.2g}", percent < 10 ? percent : std::floor(percent));
+  return fmt::format(
+      "{:.2g}",
+      percent < 10 ? percent : std::min(std::round(percent), (100 * least_usual_success) - 1));
 }
 
 // Reads the evidence of a run. The checks that did not exist in an older format are no obligations

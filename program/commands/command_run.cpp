@@ -194,10 +194,15 @@ int run_one_job(const context& c, const run_options& g) {
   const auto check_settings = [&] {
     if (!is_side_of_gate(g)) report_unused(unused_settings(source, g, plan.job), g);
   };
+  what_if_budget(g);
   if (g.explain) {
     check_settings();
     preview_trace(plan.job);
     print_columns(explained({source.name(), plan.job}, idea_of(source.text().yaml)));
+    if (g.what_if)
+      print_result(fmt::format("--what-if then adds short runs for about {}.\n",
+                               config::print_duration(what_if_budget(g))));
+
     return 0;
   }
   runner runs(c, g, "run", g.output.out);

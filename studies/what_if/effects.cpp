@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cmath>
 #include <span>
 
@@ -126,6 +125,7 @@ stored::tried_change compare(samples unchanged, const trial& t) {
 }
 
 bool helps_more(const stored::tried_change& a, const stored::tried_change& b) {
+  if (gains(a).success.is_loss() != gains(b).success.is_loss()) return gains(b).success.is_loss();
   const double tps = a.tps.after.value_or(0) - b.tps.after.value_or(0);
   if (std::abs(tps) > notable_tps_share * b.tps.after.value_or(0)) return tps > 0;
   const double success = a.success_rate.after.value_or(0) - b.success_rate.after.value_or(0);
@@ -153,14 +153,16 @@ std::string effect_text(const stored::tried_change& c) {
 std::string conclusion_of(const std::vector<stored::tried_change>& changes,
                           const stored::tried_change* best) {
   std::string text;
-  for (const auto& [outcome, heading] : {std::pair{"no_effect", "No effect"},
+  for (const auto& [outcome, heading] : {std::pair{"no_effect", "No gain"},
                                          {"hurts", "Worse"},
                                          {"unclear", "Too noisy to tell in this time"},
                                          {"failed", "Not measured"},
                                          {"helps", "Also helps"}}) {
     std::vector<std::string> names;
     for (const stored::tried_change& c : changes) {
-      if (c.outcome == outcome && &c != best) names.push_back(c.name);
+      if (c.outcome != outcome || &c == best) continue;
+      const bool has_price = c.outcome == "helps" && gains(c).success.is_loss();
+      names.push_back(c.name + (has_price ? " (at a lower success rate)" : ""));
     }
     if (!names.empty()) text += fmt::format("{}: {}. ", heading, joined(names));
   }

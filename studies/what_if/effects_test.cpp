@@ -22,8 +22,14 @@ TEST(what_if, ends_with_the_change_that_helps_most) {
                                       {{"pool", "a pool of 8", {}}, rounds(300, 1, slow)}});
   EXPECT_EQ(found.best, "pool");
   EXPECT_EQ(found.text,
-            "No effect: more clients. Also helps: half the hold. Best: a pool of 8, which raises "
+            "No gain: more clients. Also helps: half the hold. Best: a pool of 8, which raises "
             "TPS from 190 to 300.");
+}
+
+TEST(what_if, names_the_price_of_more_throughput_and_prefers_a_change_without_one) {
+  const auto found = conclude(rounds(100, 0.2, fast), {{{"a", "a", {}}, rounds(300, 0.1, fast)},
+                                                       {{"b", "b", {}}, rounds(200, 0.2, fast)}});
+  EXPECT_THAT(found.text, testing::StartsWith("Also helps: a (at a lower success rate). Best: b,"));
 }
 
 TEST(what_if, takes_no_lower_latency_for_a_gain_if_it_costs_throughput_or_is_a_timeout) {

@@ -11,7 +11,9 @@
 #include "harness/report/text/text.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/stats/random.hpp"
+#include "harness/trace/spool.hpp"
 #include "harness/verdict/run_ledger.hpp"
+#include "runner/execution/traces.hpp"
 #include "studies/what_if/effects.hpp"
 
 namespace lockmark::what_if {
@@ -21,7 +23,7 @@ using verdicts::kind;
 
 // More rounds narrow the interval faster than longer runs do, until starting a run costs too much.
 constexpr std::size_t usual_rounds = 5;
-constexpr duration longest_length = std::chrono::seconds{4};
+constexpr int lengths_per_budget = 15;
 
 // Why the short runs would show nothing, or nothing if they would.
 std::optional<std::string> obstacle(const run::result& r, duration shortest_round,
@@ -48,6 +50,10 @@ class experimenter {
     job.clients = std::max(job.clients, done.result.job.clients_in_all() / job.instances);
     job_ = steady_job(job);
     length_ = shortest_length(job_);
+    if (!job_.trace_file.empty() && job_.trace_from + job_.trace_to == duration{}) {
+      const auto recorded = std::chrono::duration_cast<duration>(length_ * job_.trace_speed);
+      job_.trace_from = trace::busiest_period(cli::recording_of(job_).spool_path(), recorded).start;
+    }
     for (relief& each : reliefs_for(job_, done.result)) trials_.push_back({std::move(each)});
   }
 
@@ -71,7 +77,13 @@ class experimenter {
     if (!unchanged_.failure.empty())
       found.text = fmt::format("The unchanged job stopped the experiment: {}. {}",
                                unchanged_.failure, found.text);
-    found.method = method(r);
+    if (const auto failed = failures_.all(); !failed.empty()) {
+      found.best.reset();
+      found.text =
+          fmt::format("The lock failed in a short run ({}). Repair that before you tune it.",
+                      failed.front().subject);
+    }
+    if (unchanged_.samples.size() >= fewest_rounds) found.method = method(r);
     return found;
   }
 
@@ -96,11 +108,21 @@ class experimenter {
     const duration took = std::max<duration>(runs_.now() - began, std::chrono::milliseconds{1});
     const auto fitting = static_cast<std::size_t>(
         std::max<std::int64_t>(0, (end - runs_.now()) / (took * round_size())));
+    is_planned_ = true;
+    if (const duration least = took * round_size() * std::int64_t{fewest_rounds};
+        least > asked_.budget + (asked_.budget / 2)) {
+      bar_.clear();
+      runs_.say(
+          fmt::format("lockmark: what-if: a run takes {} with its start and end, so this will take "
+                      "about {}; Ctrl-C stops it",
+                      report::duration_text(took.count()), report::duration_text(least.count())));
+    }
     if (fitting <= usual_rounds || job_.burst > 0)
       return std::clamp(fitting, fewest_rounds, most_rounds);
-    const duration longer =
-        std::max(length_, std::min(longest_length, length_ * static_cast<std::int64_t>(fitting) /
-                                                       static_cast<std::int64_t>(usual_rounds)));
+    const duration longer = std::max(
+        length_,
+        std::min(asked_.budget / lengths_per_budget, length_ * static_cast<std::int64_t>(fitting) /
+                                                         static_cast<std::int64_t>(usual_rounds)));
     const auto rounds = static_cast<std::size_t>(
         static_cast<double>(fitting) * to_seconds(length_) / to_seconds(longer) + 1e-6);
     length_ = longer;
@@ -137,7 +159,7 @@ class experimenter {
     job.seed += round;
     for (const std::string& setting : t.change.settings) config::apply_set(job, setting);
     config::check_job(job);
-    bar_.log(fmt::format("what-if: {}: {}", bar_.position(), t.change.name));
+    if (is_planned_) bar_.log(fmt::format("what-if: {}: {}", bar_.position(), t.change.name));
     const cli::executed done =
         runs_.measure_aside({.row = "what-if, " + t.change.name, .scenario = scenario_, .job = job},
                             runs_.servers(asked_.target, inject::needs_of(job)), folder_,
@@ -162,14 +184,27 @@ class experimenter {
     return "";
   }
 
+  bool has_reproduced(const run::result& r) const {
+    const auto p99_ns = static_cast<double>(r.totals.latency_at(0.99).value_ns);
+    const double failed = 1 - r.success_rate();
+    return std::ranges::any_of(unchanged_.samples, [&](const sample& s) {
+      return (p99_ns < run::slow_tail_ns || !run::is_negligible(s.p99.value_ns, p99_ns)) &&
+             (failed < run::tail_share || !run::is_negligible(1 - s.success_rate, failed));
+    });
+  }
+
   std::string method(const run::result& r) const {
     const std::string runs =
         job_.burst > 0 ? "bursts" : "runs of " + report::duration_text(length_.count());
-    return fmt::format("Means of {} interleaved {}{}{}, with 95 % intervals.{}",
-                       unchanged_.samples.size(), runs,
-                       r.job.stages.empty() ? "" : " at the highest load of the stages",
-                       r.job.faults.empty() ? "" : ", without the job's faults",
-                       cli::runner::is_interrupted() ? " The experiment was interrupted." : "");
+    return fmt::format(
+        "Means of {} interleaved {}{}{}, with 95 % intervals.{}{}", unchanged_.samples.size(), runs,
+        !r.job.stages.empty() || job_.trace_from != r.job.trace_from ? " at the job's highest load"
+                                                                     : "",
+        r.job.faults.empty() ? "" : ", without the job's faults",
+        cli::runner::is_interrupted() ? " The experiment was interrupted." : "",
+        has_reproduced(r) ? ""
+                          : " They did not reproduce the run's failures or its p99, so they may "
+                            "miss what would help there.");
   }
 
   cli::runner& runs_;
@@ -179,6 +214,7 @@ class experimenter {
   cli::series_progress bar_;
   config::job job_;
   duration length_{};
+  bool is_planned_ = false;
   trial unchanged_{{"", "unchanged", {}}};
   std::vector<trial> trials_;
   verdicts::ledger failures_;

@@ -126,7 +126,7 @@ class Quick(Explained):
         run, _ = self.measure("open_rate", "--on", "memory:", "--rate", "100/s", "--hold", "20ms", "--keys", "one",
                               "--clients", "8", "--duration", "2s")
         parts = run["waits"]["all"]
-        self.assertIn(f"{100 * (parts['held'] + parts['releasing']):.0f} % of the wait", causes(run))
+        self.assertIn(f"{100 * parts['held']:.0f} % of the wait", causes(run))
 
     def test_errors_of_one_server_name_it(self):
         servers = self.enterContext(Servers("redis-independent"))

@@ -24,7 +24,7 @@ CLAIMS = {"clients": ["clients", "both"], "hot_key": ["keys", "hold"], "pool": [
           "late_wake": ["retry"], "slow_acquire": ["rtt", "trouble"],
           "slow_release": ["rtt", "trouble"], "server": ["trouble", "database"],
           "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness"]}
-ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|more keys(?! and more)",
+ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|[Uu]se more keys(?! and more)",
           "pool": "Raise the size|larger pool", "both": "Raise both", "retry": "retry delay",
           "hold": "less time|shorter holds|Shorten its holds"}
 
@@ -78,10 +78,11 @@ class Metrics:
 
         whole = run["writes"]["operation"] if run["writes"] else run["quantiles"]["response"]
         tail = next(q for q in whole["quantiles"] if q["q"] == 0.99)["value_ns"] or whole["max_ns"]
+        write = seconds(run["writes"]["write_p50_ns"]) if run["writes"] else 0
         groups = [g for g in run["roles"] + run["operations"] if g["samples"]]
         return Metrics(run["tps"] or 0, run["success_rate"] or 0,
                        min((g["success_rate"] for g in groups), default=1), seconds(tail),
-                       seconds(whole["mean_ns"]),
+                       seconds(run["quantiles"]["response"]["mean_ns"]) + write,
                        max((seconds(g["response"]["mean_ns"]) for g in groups), default=0),
                        bool(run["burst"]))
 
@@ -91,8 +92,8 @@ class Metrics:
                 or self.mean < 0.9 * old.mean or self.worst_mean < 0.9 * old.worst_mean)
 
     def far_exceeds(self, old: Metrics) -> bool:
-        # The TPS of a burst that never waits only shows the length of one hold.
-        has_more_tps = self.tps > 1.25 * old.tps and not (old.is_burst and old.mean < 0.01)
+        # The TPS of a burst depends on its one slowest attempt.
+        has_more_tps = self.tps > 1.25 * old.tps and not old.is_burst
         return (has_more_tps or self.success > old.success + 0.05
                 or (self.tps > 0.95 * old.tps and self.mean < min(old.mean / 2, old.mean - 0.01)))
 

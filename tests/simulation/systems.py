@@ -66,8 +66,8 @@ def draw_trouble(draw: Random, job: Settings, lock: Settings) -> None:
                           "for": draw.choice(["300ms", "600ms", "2s"])}]
     elif kind == "rtt":
         job["rtt"] = draw.choice(["4ms", "20ms"])
-    elif kind == "killed" and lock["order"] != "poll" and "resource" not in job:
-        lock.update(session_timeout=2, binds_connections=False)
+    elif kind == "killed" and lock["order"] != "poll" and not job.keys() & {"resource", "connections"}:
+        lock["session_timeout"] = 2
         job["load"]["instances"] = job["participants"] = 3
         job.update(session_timeout="2s", faults=[{"do": "kill", "who": "holder", "at": "1s"}])
     elif kind.endswith("node"):

@@ -54,8 +54,9 @@ json backlog_note(const stored::run_record& run) {
     return "the other queued time was for the clients that these attempts occupied";
   const bool is_explained =
       b.second.kind == "clients" || b.second.kind == "pool" || b.second.kind == "hot_key";
-  if (!run.waits.all || run.waits.all->queued < notable_share || b.kind != "hot_key" ||
-      is_explained)
+  const bool has_queue = run.durations.queue_lag.count + run.durations.pool_wait.count > 0;
+  if (!has_queue || !run.waits.all || run.waits.all->queued < notable_share ||
+      b.kind != "hot_key" || is_explained)
     return {};
   return fmt::format(
       "{:.0f} % was queued for the clients or connections that these attempts occupied",

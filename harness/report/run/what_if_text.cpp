@@ -4,6 +4,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text/text.hpp"
 
@@ -55,24 +56,37 @@ sheet_table table_of(const stored::what_if_section& found) {
   return table;
 }
 
-// The method, why a change was not measured, and the settings of the best one.
-std::vector<std::string> notes_of(const stored::what_if_section& found) {
+// A short option replaces the user's own, which would otherwise take precedence over --set.
+std::string option_of(std::string_view setting, std::uint64_t instances) {
+  if (take_prefix(setting, "load.clients="))
+    return fmt::format("--clients {}",
+                       whole_number<std::uint64_t>(setting).value_or(0) * instances);
+  for (const std::string key : {"keys", "hold", "connections"}) {
+    if (take_prefix(setting, key + "=")) return fmt::format("--{} '{}'", key, setting);
+  }
+  return fmt::format("--set '{}'", setting);
+}
+
+// The method, why a change was not measured, and the options of the best one.
+std::vector<std::string> notes_of(const stored::what_if_section& found, std::uint64_t instances) {
   std::vector<std::string> notes;
   if (!found.method.empty()) notes.push_back(found.method);
   for (const stored::tried_change& c : found.changes) {
     if (!c.why.empty()) notes.push_back(fmt::format("With {}: {}", c.name, c.why));
-    const auto option = [](const std::string& setting) { return "--set '" + setting + "'"; };
+    const auto option = [instances](const std::string& setting) {
+      return option_of(setting, instances);
+    };
     if (c.id == found.best)
       notes.push_back("To run the best change: " + joined(c.settings, option, " "));
   }
   return notes;
 }
 
-sheet sheet_of(const stored::what_if_section& found, medium made_for) {
+sheet sheet_of(const stored::what_if_section& found, std::uint64_t instances, medium made_for) {
   sheet s{.made_for = made_for};
   sheet_section& section = s.add_section();
   if (sheet_table table = table_of(found); !table.rows.empty()) section.add_table(std::move(table));
-  section.add_all(notes_of(found), text_role::line);
+  section.add_all(notes_of(found, instances), text_role::line);
   section.add({found.text});
   return s;
 }
@@ -81,11 +95,13 @@ sheet sheet_of(const stored::what_if_section& found, medium made_for) {
 
 std::string what_if_terminal(const stored::run_record& run, std::size_t width, const style& look) {
   if (!run.what_if) return "";
-  return "\n" + sheet_terminal(sheet_of(*run.what_if, medium::terminal), width, look);
+  return "\n" +
+         sheet_terminal(sheet_of(*run.what_if, run.run.instances, medium::terminal), width, look);
 }
 
 std::string what_if_markdown(const stored::run_record& run) {
-  return run.what_if ? sheet_markdown(sheet_of(*run.what_if, medium::markdown)) : "";
+  return run.what_if ? sheet_markdown(sheet_of(*run.what_if, run.run.instances, medium::markdown))
+                     : "";
 }
 
 nlohmann::ordered_json what_if_data(const stored::run_record& run) {
@@ -99,7 +115,7 @@ nlohmann::ordered_json what_if_data(const stored::run_record& run) {
   }
   return {{"answer", run.what_if->text},
           {"tried", std::move(rows)},
-          {"remarks", notes_of(*run.what_if)}};
+          {"remarks", notes_of(*run.what_if, run.run.instances)}};
 }
 
 }  // namespace lockmark::report
