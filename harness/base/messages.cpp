@@ -274,8 +274,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "客户端过少：共 {} 个，且它们已占满 {} 个连接的连接池。"
              "请同时增大 --clients 和 connections=pool(SIZE)"},
     sentence{"bottleneck_fault",
-             "the injected fault at {} s: some keys were not granted again for {} s",
-             "在 {} s 注入的故障：一些键在 {} s 内未再被授予"},
+             "the injected fault at {} s: attempts waited for keys that nobody held, for up to "
+             "{} s",
+             "在 {} s 注入的故障：尝试等待无人持有的键，最长 {} s"},
     sentence{"bottleneck_stalled_server",
              "one server, {}: its clients waited for at least {} s without a lock, unlike those "
              "of the other servers",
@@ -286,9 +287,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "未知：调用在一段时间内停顿，该时段结束于 {} s，且没有哪台服务器特别突出"},
     sentence{"bottleneck_hot_key_calls",
              "a hot key: {} % of the wait was behind holders and their releases, mostly of {}. "
-             "Their calls take far longer than their holds. Use more keys",
-             "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。其调用耗时远超持有时间。"
-             "请增加键的数量",
+             "Their calls and writes take far longer than the job's hold. Use more keys",
+             "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。"
+             "其调用和写入耗时远超作业的持有时间。请增加键的数量",
              finding_type::key_queue},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},

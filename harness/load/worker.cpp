@@ -586,7 +586,7 @@ void worker::record_visits(time_point now) {
       visit.calls += slots_[c]->who.take_calls();
       has_waited = has_waited || slots_[c]->who.is_in_call_since(since);
     }
-    if (has_waited && visit.calls.acquires + visit.calls.releases == 0)
+    if (has_waited && visit.calls.releases == 0)
       visit.calls.silent_ns = setup_.window.overlap_ns(to_ns(since), to_ns(now));
     add_visit(recorder_.current().visits, visit);
     if (std::string server = sessions_[n]->server(); server != visit.server)

@@ -14,7 +14,7 @@ struct call_totals {
   std::int64_t acquire_ns = 0;
   std::int64_t releases = 0;
   std::int64_t release_ns = 0;
-  std::int64_t silent_ns = 0;  // whole intervals in which it waited, and no call ended
+  std::int64_t silent_ns = 0;  // whole intervals in which it waited, and finished no cycle
 
   call_totals& operator+=(const call_totals& other) {
     acquires += other.acquires;

@@ -99,9 +99,11 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
   // More clients would only join the queue for a pool, a server or the only key.
   const waited_times times = waits.times();
   const double in_lock_ns = times.in_pool + (calls_slow_each_other(waits) ? times.in_calls : 0);
-  const bool are_keys_free = r.job.key_count() > 1 ? waits.contended_share() < most_share ||
-                                                         key_utilization(r) < negligible_share
-                                                   : waits.key_share() < negligible_share;
+  const bool are_keys_free =
+      r.job.key_count() > 1
+          ? key_utilization(r) <
+                (waits.contended_share() < most_share ? notable_queue_share : negligible_share)
+          : waits.key_share() < negligible_share;
   if (r.job.burst > 0 || find_full_pool(r, waits) ||
       queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())

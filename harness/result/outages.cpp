@@ -106,17 +106,23 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
 }
 
 std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits) {
-  const auto worst = std::ranges::max_element(r.faults, {}, &fault_finding::blocked_ns);
-  if (worst == r.faults.end() || static_cast<double>(worst->blocked_ns) < shortest_outage_ns ||
-      worst->delay_ns > 0)
+  const auto length_ns = [](const fault_finding& f) {
+    return f.delay_ns > 0 ? 0 : std::max(static_cast<double>(f.blocked_ns), 1e9 * f.for_s);
+  };
+  const auto worst = std::ranges::max_element(r.faults, {}, length_ns);
+  if (worst == r.faults.end() || length_ns(*worst) < shortest_outage_ns) return std::nullopt;
+  const double longest_ns =
+      std::min(length_ns(*worst), static_cast<double>(r.job.shortest_wait().count()));
+  const waits::split slow = waits.slower_than(negligible_share * longest_ns);
+  const double ns = slow[waits::part::free] + slow[waits::part::releasing];
+  if (!is_most(r.found.fairness.longest_wait_ns(), longest_ns) || ns < slow[waits::part::held])
     return std::nullopt;
-  const auto longest_ns =
-      static_cast<double>(std::min(worst->blocked_ns, r.job.shortest_wait().count()));
-  return cause{cause_kind::outage,
-               {"bottleneck_fault",
-                {fmt::format("{:.1f}", worst->at_s), tenths_of_seconds(worst->blocked_ns)}},
-               resource::outage,
-               waits.slower_than(negligible_share * longest_ns)[waits::part::free]};
+  return cause{
+      cause_kind::outage,
+      {"bottleneck_fault",
+       {fmt::format("{:.1f}", worst->at_s), tenths_of_seconds(r.found.fairness.longest_wait_ns())}},
+      resource::outage,
+      ns};
 }
 
 }  // namespace lockmark::run

@@ -167,8 +167,10 @@ class accountant {
       book(*stall, ns + take_any(stall->ns - ns));
     }
     for (const auto& failure :
-         {find_server_errors(r_), find_starved_role(r_), find_logged_errors(r_),
-          refused_further_keys(r_), unindexed_rows(r_), oversized_burst(r_), find_refusals(r_)})
+         {find_server_errors(r_),
+          waits_.pool_share() < notable_queue_share ? find_starved_role(r_) : std::nullopt,
+          find_logged_errors(r_), refused_further_keys(r_), unindexed_rows(r_), oversized_burst(r_),
+          find_refusals(r_)})
       book_rest(failure);
     if (const auto slow = find_slow_server(r_, waits_)) {
       const double share = slow->ns / (own_calls_ns() + left_.in_pool);
@@ -266,9 +268,13 @@ class accountant {
     const std::string size = fmt::to_string(r_.job.connections.pool_size);
     const waits::split all = r_.found.waits.all();
     const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
+    const double turn_ns = (sum_of(series::hold) + sum_of(series::release)) /
+                           static_cast<double>(std::max<std::uint64_t>(1, r_.totals.counts.due()));
+    const bool is_key_full = with_connection_ns > 0 && key_utilization(r_) > 0 &&
+                             busiest_key_share(r_, turn_ns) >= full_key_share;
     const bool is_full_of_waiters =
         r_.lock_has.has(feature::server_wait) &&
-        with_connection_ns > sum_of(series::hold) + all[waits::part::free];
+        (with_connection_ns > sum_of(series::hold) + all[waits::part::free] || is_key_full);
     const std::string key = waits_.hottest_key();
     book(is_full_of_waiters
              ? cause{cause_kind::hot_key,

@@ -40,10 +40,11 @@ def relieved(case: Case, run: Run, name: str) -> Case | None:
     job["load"].setdefault("clients", run["run"]["clients_per_instance"])
     before = copy.deepcopy(other)
     parts = list(job.get("operations", {"": job}).values())
+    growth = 8 if "loop" in job["load"] and name != "pool" else 2
     if name in ("clients", "both"):
-        job["load"]["clients"] *= 8 if "loop" in job["load"] else 2
+        job["load"]["clients"] *= growth
     if name in ("pool", "both") and "connections" in job:
-        job["connections"] = f"pool({2 * int(job['connections'][5:-1])})"
+        job["connections"] = f"pool({growth * int(job['connections'][5:-1])})"
     elif name in ("keys", "hold"):
         for part in parts:
             part[name] = MANY_KEYS if name == "keys" else scaled(part["hold"], 0.5)

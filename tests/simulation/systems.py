@@ -61,6 +61,8 @@ def draw_trouble(draw: Random, job: Settings, lock: Settings) -> None:
     kind = draw.choice(["none"] * 5 + ["stall", "rtt", "slow node", "stalled node", "killed"])
     if "burst" in job["load"] and kind != "rtt":
         return
+    if job.get("keys") != MANY_KEYS:  # a call in doubt could lock a busy key for its lease
+        job["command_timeout"] = "10s"
     if kind == "stall":
         job["faults"] = [{"do": "stall", "who": "servers", "at": "2s",
                           "for": draw.choice(["300ms", "600ms", "2s"])}]
@@ -72,8 +74,6 @@ def draw_trouble(draw: Random, job: Settings, lock: Settings) -> None:
         job.update(session_timeout="2s", faults=[{"do": "kill", "who": "holder", "at": "1s"}])
     elif kind.endswith("node"):
         job["load"]["instances"] = lock["nodes"] = 3
-        if job.get("keys") != MANY_KEYS:  # a call in doubt could lock a busy key for its lease
-            job["command_timeout"] = "10s"
         stall = {"start": 2, "end": draw.choice([3.5, 4.5])}
         lock["bad_node"] = {"node": draw.randrange(3),
                             **({"delay": 0.015} if kind == "slow node" else stall)}
