@@ -81,6 +81,10 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
     return cause{cause_kind::clients, std::move(why), resource::clients, ns};
   };
   const std::string clients = fmt::to_string(r.job.clients_in_all());
+  // The only key could not serve the rate with any number of clients.
+  if (r.job.key_count() == 1 && waits.key_share() >= notable_queue_share &&
+      key_occupancy(r) * r.self.offered_per_s > r.tps())
+    return std::nullopt;
   if (lacks_clients(r)) {
     // A dropped arrival would have waited for at least one attempt.
     const double ns =
@@ -103,7 +107,7 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
       r.job.key_count() > 1
           ? key_utilization(r) <
                 (waits.contended_share() < most_share ? notable_queue_share : negligible_share)
-          : waits.key_share() < negligible_share;
+          : waits.key_share() < negligible_share && key_utilization(r) < notable_queue_share;
   if (r.job.burst > 0 || find_full_pool(r, waits) ||
       queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
@@ -153,8 +157,8 @@ std::optional<message> explain_backlog(result& r) {
   }
   const std::string share = precise_percent(r.self.queued_share);
   if (r.job.sizes_clients && r.self.queued_share >= tail_share &&
-      !is_negligible(r.totals[series::queue_lag].sum_ns(), r.totals.waited_ns()) &&
-      !(has_passed && r.success_rate() == 1)) {
+      static_cast<double>(r.totals[series::queue_lag].sum_ns()) >=
+          (has_passed ? most_share : negligible_share) * r.totals.waited_ns()) {
     v.reasons.insert(v.reasons.begin(),
                      {"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share}});
   } else if (!v.saturated && r.self.queued_share > 0) {

@@ -152,6 +152,11 @@ double key_utilization(const result& r) {
                            (keys * r.holders));
 }
 
+double key_occupancy(const result& r) {
+  const double held = key_utilization(r);
+  return held == 0 ? 0 : held * (1 + (total_ns(r, series::release) / total_ns(r, series::hold)));
+}
+
 // An attempt that a later key turns away loses its earlier ones, so faster retries would not help.
 std::optional<cause> refused_further_keys(const result& r) {
   const std::uint64_t refused = r.totals.counts[counter::refused_busy];

@@ -14,6 +14,9 @@ bool calls_slow_each_other(const wait_analysis& waits);
 // keys, or if holders need not wait for each other.
 double key_utilization(const result& r);
 
+// The same if a key also counts as in use during its release. It can exceed 1.
+double key_occupancy(const result& r);
+
 // Whether a closed loop's clients think for nearly all of their time, and leave their keys idle.
 bool mostly_thinks(const result& r, const wait_analysis& waits);
 

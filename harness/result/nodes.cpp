@@ -115,7 +115,7 @@ std::optional<cause> find_cluster_stall(const result& r) {
   for (const auto& [start, visit] : r.totals.visits)
     silent_ns[visit.server] = std::max(silent_ns[visit.server], visit.calls.silent_ns);
   const std::optional<episode> stall = only_episode(r.timeline);
-  if (silent_ns.size() < 2 || !stall) return std::nullopt;
+  if (silent_ns.size() < 2) return std::nullopt;
   const auto worst =
       *std::ranges::max_element(silent_ns, {}, [](const auto& s) { return s.second; });
   const waits::split tail = r.found.waits.slowest();
@@ -123,6 +123,7 @@ std::optional<cause> find_cluster_stall(const result& r) {
   if (worst.second == 0 || in_calls_ns < tail[waits::part::held]) return std::nullopt;
   const auto is_alike = [&worst](const auto& s) { return is_most(s.second, worst.second); };
   if (std::ranges::count_if(silent_ns, is_alike) > 1) {
+    if (!stall) return std::nullopt;
     return cause{cause_kind::unknown,
                  {"bottleneck_stalled_period", {fmt::format("{:.1f}", stall->until_s)}},
                  resource::stalls,
@@ -131,7 +132,7 @@ std::optional<cause> find_cluster_stall(const result& r) {
   return cause{cause_kind::server,
                {"bottleneck_stalled_server", {worst.first, tenths_of_seconds(worst.second)}},
                resource::stalls,
-               stall->excess_ns};
+               stall ? stall->excess_ns : in_calls_ns};
 }
 
 std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns) {

@@ -107,7 +107,8 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
 
 std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits) {
   const auto length_ns = [](const fault_finding& f) {
-    return f.delay_ns > 0 ? 0 : std::max(static_cast<double>(f.blocked_ns), 1e9 * f.for_s);
+    return f.delay_ns > 0 ? static_cast<double>(f.delay_ns)
+                          : std::max(static_cast<double>(f.blocked_ns), 1e9 * f.for_s);
   };
   const auto worst = std::ranges::max_element(r.faults, {}, length_ns);
   if (worst == r.faults.end() || length_ns(*worst) < shortest_outage_ns) return std::nullopt;
