@@ -290,7 +290,7 @@ class accountant {
     const time_parts for_keys{&left_.behind_holders, &left_.behind_releases, &left_.in_handoffs};
     const bool are_keys_full = key_utilization(r_) >= full_key_share;
     if (queues_for_keys_ || (!are_keys_full && key_occupancy(r_) >= full_key_share &&
-                             is_most(waits_.contended_share(), 1))) {
+                             r_.found.waits.all().share(waits::part::held) >= negligible_share)) {
       book_on_keys(waits_.hot_key(), take_from(for_keys));
     } else if (are_keys_full) {
       book({cause_kind::hot_key,

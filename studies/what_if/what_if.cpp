@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 
 #include "deploy/inject/fault_needs.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/text/text.hpp"
@@ -94,9 +94,8 @@ class experimenter {
   bool has_ended() const { return cli::runner::is_interrupted() || !unchanged_.failure.empty(); }
 
   void announce() {
-    std::vector<std::string> names;
-    for (const trial& t : trials_) names.push_back(t.change.name);
-    runs_.say(fmt::format("lockmark: what-if: trying {}, for about {}", fmt::join(names, ", "),
+    const auto name = [](const trial& t) { return t.change.name; };
+    runs_.say(fmt::format("lockmark: what-if: trying {}, for about {}", joined(trials_, name),
                           config::print_duration(asked_.budget)));
   }
 
