@@ -11,8 +11,6 @@ using check::unserved_scope;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-constexpr std::int64_t ms = 1'000'000;
-
 // Ten seconds with two clients on each of three servers.
 class unserved : public testing::Test {
  protected:
@@ -47,6 +45,7 @@ class unserved : public testing::Test {
     return texts;
   }
 
+  static constexpr std::int64_t ms = 1'000'000;
   result r;
   lock_kind lock{};
 };
