@@ -287,9 +287,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "未知：调用在一段时间内停顿，该时段结束于 {} s，且没有哪台服务器特别突出"},
     sentence{"bottleneck_hot_key_calls",
              "a hot key: {} % of the wait was behind holders and their releases, mostly of {}. "
-             "Their calls and writes take far longer than the job's hold. Use more keys",
+             "Calls, writes or retry delays take longer than the job's hold. Use more keys",
              "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。"
-             "其调用和写入耗时远超作业的持有时间。请增加键的数量",
+             "调用、写入或重试间隔的耗时超过作业的持有时间。请增加键的数量",
              finding_type::key_queue},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},

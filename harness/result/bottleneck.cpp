@@ -18,7 +18,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   const auto p99_ns = static_cast<double>(r.self.reported_p99_ns);
   const double usual_ns = std::max(
       slow_tail_ns, most_share * slow_tail_factor * static_cast<double>(r.self.reported_p50_ns));
-  if (p99_ns < usual_ns || slowest.attempts <= 1) return std::nullopt;
+  if (p99_ns < usual_ns || (slowest.attempts <= 1 && r.job.burst == 0)) return std::nullopt;
   cause behind_holders{cause_kind::hot_key, {"tail_behind_holders", {}}};
   if (has_harmful_faults(r.job))
     return slowest.share(part::held) >= most_share ? std::optional(behind_holders) : std::nullopt;

@@ -109,6 +109,7 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
                 (waits.contended_share() < most_share ? notable_queue_share : negligible_share)
           : waits.key_share() < negligible_share && key_utilization(r) < notable_queue_share;
   if (r.job.burst > 0 || find_full_pool(r, waits) ||
+      (r.job.connections.is_pool() && find_overloaded_key(r)) ||
       queued_ns < most_share * r.totals.waited_ns() || !are_keys_free ||
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
     return std::nullopt;

@@ -207,9 +207,11 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
              {fmt::format("{:.0f}", std::floor(100 * thinking_share(r, waits)))}},
             resource::clients};
   }
-  // Whether more readers and writers would share these keys or queue for them depends on the lock.
+  // Whether further clients would use the idle time of these keys depends on the lock.
   const double held_ns = total_ns(r, series::hold) / static_cast<double>(r.job.key_count());
-  if (!r.totals.roles.empty() && !r.job.has_private_keys() && is_most(held_ns, r.window_ns) &&
+  const bool may_lose_it =
+      !r.totals.roles.empty() || (r.holders == 1 && !r.lock_has.has(feature::server_wait));
+  if (may_lose_it && !r.job.has_private_keys() && is_most(held_ns, r.window_ns) &&
       !r.job.arrives_by_rate())
     return {cause_kind::unknown, {"bottleneck_unknown", {}}};
   if (has_room_for_clients(r, waits)) return find_full_pool(r, waits).value_or(too_few_clients(r));

@@ -159,7 +159,8 @@ class accountant {
         outage && !is_explained && !is_gap_explained_) {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     } else if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_explained) {
-      book(*fault, take_calls(fault->ns));
+      const double share = fault->ns / own_calls_ns();
+      book(*fault, take_calls(fault->ns) + take_from({&left_.in_pool}, share * left_.in_pool));
     } else if (const auto stall = find_cluster_stall(r_);
                stall && !is_explained && !is_gap_explained_) {
       const double ns = take_from(

@@ -253,7 +253,10 @@ std::optional<cause> wait_analysis::late_wake_up() const {
   const double idle_ns = static_cast<double>(r_.found.idle_while_wanted_ns) -
                          (2 * call_ns * static_cast<double>(r_.found.grants)) -
                          (stalled_ns / r_.job.active_clients());
-  if (!retries_explain || pause_ns < slow_tail_factor * call_ns ||
+  // A waiter that lacks a connection, or waits for a slow release, is not asleep.
+  const bool is_blocked =
+      pool_share() >= negligible_share || sums_[part::releasing] >= notable_queue_share * wait_ns_;
+  if (!retries_explain || is_blocked || pause_ns < slow_tail_factor * call_ns ||
       idle_ns < named_wait_share * wanted_ns || wanted_ns <= 0)
     return std::nullopt;
   return cause{cause_kind::late_wake,
@@ -323,7 +326,11 @@ cause wait_analysis::hot_key() const {
   const auto& writes = r_.totals.writes.calls;
   const double turn_ns = (holds.empty() ? 0 : holds.mean_ns()) + median_ns(r_, series::release);
   const double own_ns = turn_ns - median_ns(r_, series::release) - (writes ? writes->mean_ns() : 0);
-  if (own_ns < notable_queue_share * turn_ns) {
+  // Waiters with a fixed delay come back in step, however early the key is free.
+  const bool is_in_step = !r_.lock_has.has(feature::server_wait) && r_.job.burst > 0 &&
+                          r_.job.retry.kind == config::retry_policy::shape::fixed &&
+                          is_most(r_.job.retry.least.count(), turn_ns);
+  if (own_ns < notable_queue_share * turn_ns || is_in_step) {
     return {
         cause_kind::hot_key,
         {"bottleneck_hot_key_calls", {percent_behind_holders(), key.empty() ? "busy keys" : key}},

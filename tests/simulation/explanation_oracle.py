@@ -96,7 +96,8 @@ class Metrics:
         # The TPS of a burst depends on its one slowest attempt.
         has_more_tps = self.tps > 1.25 * old.tps and not old.is_burst
         return (has_more_tps or self.success > old.success + 0.05
-                or (self.tps > 0.95 * old.tps and self.mean < min(old.mean / 2, old.mean - 0.01)))
+                or (self.tps > 0.95 * old.tps and self.success >= old.success
+                    and self.mean < min(old.mean / 2, old.mean - 0.01)))
 
 
 class System:
@@ -141,7 +142,8 @@ class System:
         return any(self.helps_much(name) for name in sorted((*RELIEFS, "trouble"), key=lambda n: n not in likely))
 
     def check_causes(self) -> Iterator[str]:
-        first = ""
+        # One stall hits another holder in each run, which can hide the effect of any change.
+        first = "trouble" if self.case.job.get("faults") or "bad_node" in self.case.locks[LOCK] else ""
         for cause in self.causes:
             claims = CLAIMS.get(cause["kind"], [])
             confirmed = next((name for name in claims if self.helps(name, first)), "")
@@ -150,7 +152,7 @@ class System:
             for name, words in ADVICE.items():
                 if re.search(words, cause["text"]) and not self.helps(name, first):
                     yield f"advice: {name} does not help against {self.text}"
-            first = confirmed
+            first = first or confirmed
             if cause["kind"] == "none" and "think" not in self.text and not cause["tail"]:
                 for name in filter(self.helps_much, RELIEFS):
                     yield f"none: {name} helps much, against {self.text}"
