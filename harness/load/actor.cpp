@@ -81,14 +81,15 @@ void actor::stop_retrying() {
 
 void actor::time_out() {
   if (is_well_before_timeout(current_time() - sent_, plan_.wait)) return;
-  timed_out_ = true;
+  timeout_ = timeout::reached;
   if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
 }
 
 // Whether the lock refused the attempt, rather than let it wait until its timeout.
 bool actor::was_refused_early() const {
   if (ending_ != ending::refused || refusal_ == refusal::unavailable || hurry_) return false;
-  return refused_early_ || (!timed_out_ && refusal_ != refusal::deadline);
+  return timeout_ == timeout::too_early ||
+         (timeout_ == timeout::none && refusal_ != refusal::deadline);
 }
 
 void actor::reset_attempt(time_point intended, lateness why) {
@@ -98,7 +99,8 @@ void actor::reset_attempt(time_point intended, lateness why) {
   if (counted_) gauges::add(stage_.gauges.awaited, 1);
   phase_ = phase::drawn;
   in_no_call();
-  lost_a_key_ = timed_out_ = false;
+  lost_a_key_ = false;
+  timeout_ = timeout::none;
   pipe_ = {};
   ending_ = ending::open;
   failures_ = 0;
@@ -117,7 +119,7 @@ void actor::give_up() {
   const time_point now = current_time();
   stage_.log.abandon(logged_);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
-  if (holding_) end_holds(now, false);
+  if (is_holding()) end_holds(now, false);
   for (; step_ > 0 && !held_.empty(); held_.pop_back()) {
     check::event unanswered = event_of(check::event_kind::answered, now, held_.back());
     unanswered.token = static_cast<std::uint64_t>(check::answer::in_doubt);
@@ -213,7 +215,7 @@ request actor::ask() {
 void actor::start() {
   phase_ = phase::started;
   awaited_ = awaited::key;
-  in_flight_ = true;
+  gauged_ = gauged::in_flight;
   step_ = plan_.keys.empty() ? 0 : 1;
   sent_ = current_time();
   if (why_late_ == lateness::queue) {
@@ -282,8 +284,8 @@ void actor::missed(refusal r) {
   ++failures_;
   const time_point now = current_time();
   // A waiting lock reports every refusal as a timeout, even if it did not wait.
-  refused_early_ =
-      r == refusal::deadline && !hurry_ && is_well_before_timeout(now - sent_, plan_.wait);
+  if (r == refusal::deadline && !hurry_ && is_well_before_timeout(now - sent_, plan_.wait))
+    timeout_ = timeout::too_early;
   if (r == refusal::unavailable) {
     failed(now);
   } else {
@@ -318,7 +320,7 @@ task<bool> actor::retry() {
   in_no_call();
   if (ending_ != ending::refused || refusal_ == refusal::deadline || hurry_) co_return false;
   // After any other refusal, the attempt may have lost its earlier keys.
-  if (refusal_ == refusal::deadlock || (holding_ && refusal_ != refusal::busy)) co_return false;
+  if (refusal_ == refusal::deadlock || (is_holding() && refusal_ != refusal::busy)) co_return false;
   if (failures_ > stage_.job.max_retries.value_or(UINT64_MAX)) co_return false;
   auto pause = stage_.job.retry.next_pause(failures_, random_);
   if (refusal_ == refusal::unavailable) {
@@ -381,10 +383,9 @@ bool actor::committed(const outcome<nothing>& answer) {
 }
 
 void actor::leave() {
-  if (in_flight_) gauges::add(stage_.gauges.in_flight, -1);
-  in_flight_ = false;
-  if (holding_) gauges::add(stage_.gauges.holding, -1);
-  holding_ = false;
+  if (gauged_ != gauged::nowhere) gauges::add(stage_.gauges.in_flight, -1);
+  if (is_holding()) gauges::add(stage_.gauges.holding, -1);
+  gauged_ = gauged::nowhere;
 }
 
 void actor::finish(time_point at) {
@@ -401,7 +402,7 @@ void actor::finish(time_point at) {
                              stage_.job.retry.kind != config::retry_policy::shape::none;
   const counter how = is_unfinished ? counter::in_flight_at_end
                       : ending_ == ending::refused
-                          ? counter_of(refused_early_ ? refusal::busy : refusal_)
+                          ? counter_of(timeout_ == timeout::too_early ? refusal::busy : refusal_)
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;
   count_failure(how);

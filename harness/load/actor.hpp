@@ -141,6 +141,11 @@ class actor final : public client {
   enum class phase : std::uint8_t { idle, drawn, started };  // `started`: since its first try
   // `connection`: the holder's second one, until its query on it has ended.
   enum class awaited : std::uint8_t { nothing, key, connection };
+  // The gauges that count the attempt. It is in flight from its first try until its release.
+  enum class gauged : std::uint8_t { nowhere, in_flight, in_flight_and_holding };
+  // `too_early`: the last try reported a timeout long before it was due. `reached`: there was no
+  // time for another try.
+  enum class timeout : std::uint8_t { none, too_early, reached };
   enum class ending : std::uint8_t { open, granted, refused, doubt };
 
   struct held_key {
@@ -161,6 +166,7 @@ class actor final : public client {
     return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
   }
   bool has_started() const { return phase_ == phase::started; }
+  bool is_holding() const { return gauged_ == gauged::in_flight_and_holding; }
   bool awaits_key() const { return awaited_ == awaited::key; }
   void reset_attempt(time_point intended, lateness why);
   void start();
@@ -255,14 +261,12 @@ class actor final : public client {
   phase phase_ = phase::idle;
   awaited awaited_ = awaited::nothing;
   bool counted_ = false;
-  bool in_flight_ = false;  // between the first try and the end or the release
-  bool holding_ = false;
+  gauged gauged_ = gauged::nowhere;
   bool lost_a_key_ = false;
   std::uint8_t step_ = 0;       // as in check::event
   std::vector<held_key> held_;  // in the order of taking them, until each release has ended
   bool hurry_ = false;
-  bool refused_early_ = false;  // the last try reported a timeout long before it was due
-  bool timed_out_ = false;      // there was no time for another try
+  timeout timeout_ = timeout::none;
   ending ending_ = ending::open;
   refusal refusal_ = refusal::busy;
   doubt doubt_ = doubt::deadline;

@@ -15,7 +15,8 @@ constexpr duration look_at_session = std::chrono::milliseconds{10};
 void actor::take_key(const grant& g) {
   awaited_ = awaited::nothing;
   failures_ = 0;
-  if (!std::exchange(holding_, true)) gauges::add(stage_.gauges.holding, 1);
+  if (!is_holding()) gauges::add(stage_.gauges.holding, 1);
+  gauged_ = gauged::in_flight_and_holding;
   held_key& taken = held_.emplace_back(
       held_key{plan_.key, step_, g.token, stage_.where.turn(), 0, g.valid_until});
   const bool reads = stage_.guard != nullptr && !must_stop(granted_);
@@ -121,7 +122,7 @@ void actor::broke(std::string_view) {
 
 request actor::giving_back() {
   release_sent_ = current_time();
-  if (holding_) end_holds(release_sent_, true);
+  if (is_holding()) end_holds(release_sent_, true);
   return prompt_request(held_.back().key, release_sent_);
 }
 
