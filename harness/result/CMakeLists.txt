@@ -9,7 +9,7 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
     error_verdict.cpp excuses.cpp failure_causes.cpp folder.cpp late_grants.cpp
     freezes.cpp load_json.cpp progress_rules.cpp result_json.cpp result_sections.cpp shortfalls.cpp
     load_causes.cpp recoveries.cpp server_causes.cpp standby.cpp time_account.cpp
-    unserved_findings.cpp
+    interval_judge.cpp unserved_findings.cpp
     verdict_json.cpp wait_analysis.cpp waits_json.cpp writes.cpp
     client_queue.cpp loss_causes.cpp nodes.cpp outages.cpp
   USES lm_measure lm_verdict nlohmann_json::nlohmann_json)

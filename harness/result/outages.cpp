@@ -53,8 +53,7 @@ message describe_outage(const result& r, bool has_failed) {
                     : message{"bottleneck_stall", {length}};
 }
 
-}  // namespace
-
+// The checks may have seen only some keys or one agent's clients. The gaps are between all grants.
 bool confirms_outage(const result& r, const check::unserved_interval& i) {
   const std::int64_t from_ns = std::max(i.from_ns, r.window_start_ns);
   const std::int64_t until_ns = std::min(i.until_ns, r.window_start_ns + r.window_ns);
@@ -64,6 +63,22 @@ bool confirms_outage(const result& r, const check::unserved_interval& i) {
   };
   const bool is_partial = r.found.coverage.is_partial() || !r.hosts.empty();
   return !is_partial || std::ranges::any_of(r.found.gaps, contains_it);
+}
+
+}  // namespace
+
+void judge_outages(result& r, const interval_judge& judge,
+                   std::vector<check::unserved_interval>& intervals) {
+  std::erase_if(intervals, [&r](const check::unserved_interval& i) {
+    return i.scope == check::unserved_scope::all && !confirms_outage(r, i);
+  });
+  for (const check::unserved_interval& i : intervals) {
+    if (i.scope != check::unserved_scope::all || judge.may_follow_command(i)) continue;
+    const std::int64_t ns = judge.remainder_ns(i, check::least_unserved_ns, judge.in_window());
+    r.progress.longest_outage_ns = std::max(r.progress.longest_outage_ns, ns);
+    if (ns > 0 && judge.lasts_to_the_end(i))
+      r.progress.stopped_ns = r.window_start_ns + r.window_ns - i.from_ns;
+  }
 }
 
 // Waiting for a server that does not answer looks like waiting for a key.

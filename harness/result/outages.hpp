@@ -1,18 +1,22 @@
 // Decides whether, when and for how long the whole lock granted nothing.
 //
 // The longest gap between grants is only a candidate: it counts as far as the lock owed a grant, a
-// call failed or a fault blocked it. The progress verdict and the time account both ask here.
+// call failed or a fault blocked it. An outage can be the cause of a run's waiting from
+// shortest_outage_ns on. It counts against the lock only from check::least_unserved_ns on, because
+// healthy systems have shorter ones.
 #pragma once
 
 #include <optional>
+#include <vector>
 
+#include "harness/result/interval_judge.hpp"
 #include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 
-// Whether the gaps between all grants confirm an interval of the scope `all`. The checks may have
-// seen only some keys or one agent's clients.
-bool confirms_outage(const result& r, const check::unserved_interval& i);
+// Removes the intervals that only look like an outage, and records the others in `r.progress`.
+void judge_outages(result& r, const interval_judge& judge,
+                   std::vector<check::unserved_interval>& intervals);
 
 // The longest outage as a cause, with the time that it cost.
 std::optional<cause> find_outage(const result& r, const wait_analysis& waits);
