@@ -23,7 +23,8 @@ std::string part_text(const stored::wait_shares& shares, const wait_part& p) {
 }
 
 // Leaves out the small parts, and the slowest attempts unless they waited for something else.
-json wait_sentence(const stored::waits_section& waits) {
+json wait_sentence(const stored::run_record& run) {
+  const stored::waits_section& waits = run.waits;
   constexpr double notable_share = 0.05;
   if (!waits.all) return {};
   const stored::wait_shares& all = *waits.all;
@@ -31,9 +32,10 @@ json wait_sentence(const stored::waits_section& waits) {
   std::vector<wait_part> parts(wait_parts.begin(), wait_parts.end());
   std::erase_if(parts, [&](const wait_part& p) { return share(p) < notable_share; });
   std::ranges::stable_sort(parts, std::greater{}, share);
-  std::string text =
-      fmt::format("{} on average: {}", time_text(waits.mean_ns),
-                  joined(parts, [&all](const wait_part& p) { return part_text(all, p); }));
+  std::string text = fmt::format(
+      "{} on average{}: {}", time_text(waits.mean_ns),
+      run.counts.in_flight_at_end + run.counts.dropped > 0 ? ", for the attempts that ended" : "",
+      joined(parts, [&all](const wait_part& p) { return part_text(all, p); }));
   if (const auto& when = waits.when) {
     text += fmt::format("; {:.0f} % of it ended between {:.1f} s and {:.1f} s", 100 * when->share,
                         when->from_s, when->until_s);
@@ -132,7 +134,7 @@ std::map<std::string, double> commands_per_grant(const stored::run_record& run) 
 
 json wait_data(const stored::run_record& run) {
   const stored::waits_section& waits = run.waits;
-  return {{"wait_sentence", run.writes.has_lock ? wait_sentence(waits) : json()},
+  return {{"wait_sentence", run.writes.has_lock ? wait_sentence(run) : json()},
           {"backlog_note", backlog_note(run)},
           {"what_if_hint", what_if_hint(run)},
           {"hang_text", waits.hang.text},
