@@ -25,7 +25,7 @@ CLAIMS = {"clients": ["clients", "both"], "hot_key": ["keys", "hold"], "pool": [
           "slow_release": ["rtt", "trouble"], "server": ["trouble", "database"],
           "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness"]}
 ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|[Uu]se more keys(?! and more)",
-          "pool": "Raise the size|larger pool", "both": "Raise both", "retry": "retry delay",
+          "pool": "Raise the size|larger pool", "both": "Raise both", "retry": r"retry delay\b",
           "hold": "less time|shorter holds|Shorten its holds"}
 
 
