@@ -291,6 +291,12 @@ constexpr auto sentences = std::to_array<sentence>({
              "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。"
              "调用、写入或重试间隔的耗时超过作业的持有时间。请增加键的数量",
              finding_type::key_queue},
+    sentence{"bottleneck_key_and_pool",
+             "a hot key and the connection pool: all {} connections held the lock, and the other "
+             "clients waited for one. Use shorter holds, or use more keys and more connections",
+             "热点键与连接池：全部 {} 个连接都持有锁，其他客户端在等待连接。请缩短持有时间，"
+             "或同时增加键和连接",
+             finding_type::key_queue},
     sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",
@@ -465,8 +471,6 @@ constexpr auto sentences = std::to_array<sentence>({
              "虚拟机监控程序占用了机器的 {} %（上限 {} %）", finding_type::steal},
     sentence{"throttled", "the CPU quota throttled the load generator {} times",
              "CPU 配额使压测程序停顿 {} 次", finding_type::generator_cpu},
-    sentence{"cpu_waiting", "too few CPU cores: tasks waited for a core {} % of the time",
-             "CPU 核心不足：{} % 的时间有任务在等待核心", finding_type::cpu_pressure},
     sentence{"starved",
              "other programs used {} of this machine's {} cores, while on average {} of the run's "
              "threads waited for a core",

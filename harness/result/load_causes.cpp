@@ -111,10 +111,12 @@ std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits)
   const double used_ns =
       keeps_connection ? waits.busy_ns() - total_ns(r, series::pool_wait) : times.in_calls;
   const std::uint64_t size = r.job.connections.pool_size;
-  if (used_ns < busy_pool_share * static_cast<double>(r.window_ns) *
-                    static_cast<double>(size * r.job.instances))
+  const bool is_full_with_clients =
+      keeps_connection && size == r.job.clients && r.self.clients_all_busy;
+  if (!is_full_with_clients && used_ns < busy_pool_share * static_cast<double>(r.window_ns) *
+                                             static_cast<double>(size * r.job.instances))
     return std::nullopt;
-  if (size < r.job.clients)
+  if (size < r.job.clients && waits.pool_share() >= tail_share)
     return cause{cause_kind::pool,
                  {"bottleneck_pool", {waits.percent_in_pool(), fmt::to_string(size)}},
                  resource::pool};
@@ -191,6 +193,10 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
     return {has_kept_up && were_refused ? cause_kind::none : cause_kind::unknown,
             {"bottleneck_not_granted", {share}}};
   }
+  // Keys, calls and the pool may each have kept the clients busy.
+  if (has_kept_up && r.job.burst == 0 && r.self.queued_share >= notable_queue_share &&
+      total_ns(r, series::queue_lag) >= slow_tail_ns * static_cast<double>(r.attempts()))
+    return {cause_kind::unknown, {"bottleneck_unknown", {}}};
   if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < most_share ||
                       r.job.burst > 0 || r.job.clients_in_all() == 1)) {
     const bool can_be_searched = r.job.work == work_pool::none && r.job.burst == 0;
@@ -208,11 +214,19 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
             resource::clients};
   }
   // Whether further clients would use the idle time of these keys depends on the lock.
-  const double held_ns = total_ns(r, series::hold) / static_cast<double>(r.job.key_count());
+  const double held_ns =
+      total_ns(r, series::hold) / static_cast<double>(r.job.key_count()) / std::max(1U, r.holders);
   const bool may_lose_it =
-      !r.totals.roles.empty() || (r.holders == 1 && !r.lock_has.has(feature::server_wait));
-  if (may_lose_it && !r.job.has_private_keys() && is_most(held_ns, r.window_ns) &&
-      !r.job.arrives_by_rate())
+      !r.totals.roles.empty() || (r.holders > 0 && !r.lock_has.has(feature::server_wait));
+  // A key is also taken while its grant and its release are on their way.
+  const double taken =
+      r.holders > 1 && key_utilization(r) > 0
+          ? key_utilization(r) *
+                (1 + (static_cast<double>(r.totals[series::release].value_at_quantile(0.5)) /
+                      std::max(1.0, r.totals[series::hold].mean_ns())))
+          : 0;
+  if (((may_lose_it && is_most(held_ns, r.window_ns)) || taken >= full_key_share) &&
+      !r.job.has_private_keys() && !r.job.arrives_by_rate())
     return {cause_kind::unknown, {"bottleneck_unknown", {}}};
   if (has_room_for_clients(r, waits)) return find_full_pool(r, waits).value_or(too_few_clients(r));
   if (auto cpu = shared_cpu(r)) return *cpu;
@@ -237,7 +251,8 @@ bool mostly_thinks(const result& r, const wait_analysis& waits) {
 // This is arithmetic, so it holds on any machine.
 std::optional<cause> oversized_burst(const result& r) {
   if (r.job.burst == 0 || r.totals.counts[counter::refused_deadline] == 0 ||
-      key_utilization(r) == 0 || (r.job.connections.is_pool() && r.found.waits.contended == 0))
+      key_utilization(r) == 0 || (r.job.connections.is_pool() && r.found.waits.contended == 0) ||
+      total_ns(r, series::release) > total_ns(r, series::hold))
     return std::nullopt;
   const bool is_constant =
       r.job.hold.kind == config::distribution::shape::constant && r.job.operations.empty();
@@ -248,6 +263,7 @@ std::optional<cause> oversized_burst(const result& r) {
       r.job.rate ? 1e9 * static_cast<double>(r.job.burst) / r.job.rate->per_second() : 0;
   const auto wait_ns = static_cast<double>(r.job.longest_wait().count());
   if (static_cast<double>(holds) * hold_ns <= wait_ns + arrivals_ns) return std::nullopt;
+  if (auto both = wait_analysis(r).key_and_pool()) return both;
   return cause{
       cause_kind::hot_key,
       {"bottleneck_burst", {fmt::to_string(holds), rough_time(hold_ns), rough_time(wait_ns)}},

@@ -21,7 +21,8 @@ bool has_address(const std::string& error, const std::string& address) {
 }
 
 double mean_ns(std::int64_t ns, std::int64_t calls) {
-  return static_cast<double>(ns) / static_cast<double>(std::max<std::int64_t>(1, calls));
+  return static_cast<double>(std::max<std::int64_t>(0, ns)) /
+         static_cast<double>(std::max<std::int64_t>(1, calls));
 }
 
 // The waiting beyond that of a usual interval, if it has only one peak.
@@ -92,10 +93,13 @@ std::optional<cause> find_slow_server(const result& r, const wait_analysis& wait
   }
   if (servers.size() < 2) return std::nullopt;
   const bool counts_acquires = waits.key_share() < negligible_share;
-  const auto call_ns = [counts_acquires](const auto& server) {
+  // One stall does not make a server slow. It may extend into two more intervals than were silent.
+  const auto call_ns = [counts_acquires, &r](const auto& server) {
     const call_totals& c = server.second;
-    return counts_acquires ? mean_ns(c.acquire_ns + c.release_ns, c.acquires + c.releases)
-                           : mean_ns(c.release_ns, c.releases);
+    const std::int64_t stalled_ns = 3 * c.silent_ns * static_cast<std::int64_t>(r.job.clients);
+    return counts_acquires
+               ? mean_ns(c.acquire_ns + c.release_ns - stalled_ns, c.acquires + c.releases)
+               : mean_ns(c.release_ns - stalled_ns, c.releases);
   };
   const auto slowest = *std::ranges::max_element(servers, {}, call_ns);
   servers.erase(slowest.first);
@@ -132,7 +136,7 @@ std::optional<cause> find_cluster_stall(const result& r) {
   return cause{cause_kind::server,
                {"bottleneck_stalled_server", {worst.first, tenths_of_seconds(worst.second)}},
                resource::stalls,
-               stall ? stall->excess_ns : in_calls_ns};
+               stall ? stall->excess_ns : in_calls_ns + tail[waits::part::held]};
 }
 
 std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns) {

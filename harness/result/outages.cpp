@@ -138,7 +138,7 @@ std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& w
       {"bottleneck_fault",
        {fmt::format("{:.1f}", worst->at_s), tenths_of_seconds(r.found.fairness.longest_wait_ns())}},
       resource::outage,
-      ns};
+      ns + slow[waits::part::held]};
 }
 
 }  // namespace lockmark::run

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/base/invariant.hpp"
+#include "harness/config/key_load.hpp"
 #include "harness/result/client_queue.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/failure_causes.hpp"
@@ -105,6 +106,12 @@ class accountant {
     return take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls}, ns);
   }
 
+  // A stalled attempt also seems to wait behind the clients that hold its key meanwhile.
+  double take_held_in_stall(double stall_ns) {
+    const double share = waits_.slower_than(shortest_outage_ns).share(waits::part::held);
+    return take_from({&left_.behind_holders}, share * stall_ns);
+  }
+
   double all_calls_ns() const { return left_.behind_releases + left_.in_handoffs + left_.in_calls; }
   double own_calls_ns() const { return std::max(1.0, waits_.times().in_calls); }
 
@@ -160,11 +167,14 @@ class accountant {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
     } else if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_explained) {
       const double share = fault->ns / own_calls_ns();
-      book(*fault, take_calls(fault->ns) + take_from({&left_.in_pool}, share * left_.in_pool));
+      const double held_ns = take_held_in_stall(fault->ns);
+      book(*fault, held_ns + take_calls(fault->ns - held_ns) +
+                       take_from({&left_.in_pool}, share * left_.in_pool));
     } else if (const auto stall = find_cluster_stall(r_);
                stall && !is_explained && !is_gap_explained_) {
-      const double ns = take_from(
-          {&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool}, stall->ns);
+      double ns = take_held_in_stall(stall->ns);
+      ns += take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
+                      stall->ns - ns);
       book(*stall, ns + take_any(stall->ns - ns));
     }
     for (const auto& failure :
@@ -271,8 +281,13 @@ class accountant {
     const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
     const double turn_ns = (sum_of(series::hold) + sum_of(series::release)) /
                            static_cast<double>(std::max<std::uint64_t>(1, r_.totals.counts.due()));
-    const bool is_key_full = with_connection_ns > 0 && key_utilization(r_) > 0 &&
-                             busiest_key_share(r_, turn_ns) >= full_key_share;
+    const std::vector<config::key_load> keys = config::key_loads_of(r_.job);
+    const double planned = keys.empty() || !r_.job.trace_file.empty()
+                               ? 0
+                               : r_.tps() * keys[0].held_s / std::max(1U, r_.holders);
+    const bool is_key_full = with_connection_ns > notable_queue_share * sum_of(series::hold) &&
+                             key_utilization(r_) > 0 &&
+                             std::max(planned, busiest_key_share(r_, turn_ns)) >= full_key_share;
     const bool is_full_of_waiters =
         r_.lock_has.has(feature::server_wait) &&
         (with_connection_ns > sum_of(series::hold) + all[waits::part::free] || is_key_full);

@@ -36,11 +36,13 @@ std::optional<double> lone_ns(const result& r, series s,
   return static_cast<double>(std::min(time->count(), loaded_ns));
 }
 
-// A key also stays free after a crash or a release that had no effect.
+// A key also stays free after a crash, a release that had no effect, or if its waiter's node
+// stalls.
 bool releases_free_their_keys(const result& r) {
   const tally& n = r.totals.counts;
-  return !has_harmful_faults(r.job) && r.found.orphaned == 0 &&
-         r.progress.state() == progress_state::ok &&
+  const auto has_stalled = [](const auto& visit) { return visit.second.calls.silent_ns > 0; };
+  return !has_harmful_faults(r.job) && std::ranges::none_of(r.totals.visits, has_stalled) &&
+         r.found.orphaned == 0 && r.progress.state() == progress_state::ok &&
          n[counter::release_doubt] + n[counter::release_unavailable] == 0;
 }
 
@@ -244,6 +246,11 @@ std::optional<cause> wait_analysis::late_wake_up() const {
                                r_.job.max_retries != 0U && reaches_tail(retries, first_tries) &&
                                is_most(pause_ns, gap_ns);
 
+  // Ten times as many retries would fill a pool that the present ones use noticeably.
+  const auto connections = static_cast<double>(r_.job.connections.pool_size * r_.job.instances);
+  if (retries_explain && r_.job.connections.is_pool() &&
+      !is_negligible(retries * call_ns, connections * static_cast<double>(r_.window_ns)))
+    return std::nullopt;
   if (gap_ns >= std::max(usual_step_ns, clear_factor * call_ns)) {
     const char* const id = retries_explain ? "bottleneck_late_retry" : "bottleneck_late_wake";
     return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys};
@@ -309,7 +316,20 @@ std::string wait_analysis::hottest_key() const {
   return key_name(r_, hottest->key) + (users.size() == 1 ? " (" + users[0].name + ")" : "");
 }
 
+// If no client with a connection had to wait, further keys would find no connection to use them.
+std::optional<cause> wait_analysis::key_and_pool() const {
+  if (!r_.job.connections.is_pool() ||
+      !is_negligible(sums_[part::held], profile_.blocked_in_pool_ns) ||
+      !is_negligible(scale_ * sums_[part::held], sum_ns(r_, series::hold)))
+    return std::nullopt;
+  const std::uint64_t connections = r_.job.connections.pool_size * r_.job.instances;
+  return cause{cause_kind::hot_key,
+               {"bottleneck_key_and_pool", {fmt::to_string(connections)}},
+               resource::keys};
+}
+
 cause wait_analysis::hot_key() const {
+  if (auto both = key_and_pool()) return *both;
   // Shorter holds cannot help if there are hardly any.
   if (is_negligible(blocked_ns(), wait_ns_))
     return {cause_kind::unknown,

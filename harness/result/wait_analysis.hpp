@@ -66,6 +66,7 @@ class wait_analysis {
   std::optional<cause> stalled_calls() const;
   // REQUIRES: key_share() > 0.
   cause hot_key() const;
+  std::optional<cause> key_and_pool() const;
 
  private:
   double blocked_ns() const;

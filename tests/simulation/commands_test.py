@@ -64,6 +64,11 @@ class Commands(unittest.TestCase):
     def test_a_planted_cause_is_named_and_its_advice_helps(self):
         self.play("cause", range(80))
 
+    def test_rare_explanations(self):
+        """A full key beside a full pool, a stall beside a busy key, and clients that queue."""
+        self.play("explain", [10551, 12668, 13688, 13796, 14037, 16245, 16544, 16730, 16800, 17017, 17838,
+                              18441, 18840, 18996, 19088, 19512])
+
     def test_explanations_survive_their_experiment_and_name_most_limits(self):
         seen = self.play("explain", range(150))
         self.assertGreaterEqual(seen["named"], 0.7 * seen["limited"], seen)

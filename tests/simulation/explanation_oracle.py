@@ -23,7 +23,7 @@ RELIEFS = ("clients", "pool", "keys", "hold", "retry", "rtt")
 CLAIMS = {"clients": ["clients", "both"], "hot_key": ["keys", "hold"], "pool": ["pool"],
           "late_wake": ["retry"], "slow_acquire": ["rtt", "trouble"],
           "slow_release": ["rtt", "trouble"], "server": ["trouble", "database"],
-          "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness"]}
+          "outage": ["trouble"], "errors": ["trouble"], "starvation": ["fairness", "keys"]}
 ADVICE = {"clients": "(Raise|Use|More) --clients", "keys": "[Ss]plit|[Uu]se more keys(?! and more)",
           "pool": "Raise the size|larger pool", "both": "Raise both", "retry": r"retry delay\b",
           "hold": "less time|shorter holds|Shorten its holds"}
@@ -55,6 +55,8 @@ def relieved(case: Case, run: Run, name: str) -> Case | None:
     elif name == "trouble":
         job.pop("faults", None)
         lock.pop("bad_node", None)
+    elif name == "seed":
+        job["seed"] += 1
     elif name == "database" and "resource" in job:
         other.database["commit"] /= 4
     elif name == "fairness" and "readers" in lock:
@@ -70,6 +72,7 @@ class Metrics:
     p99: float
     mean: float
     worst_mean: float
+    longest: float
     is_burst: bool
 
     @staticmethod
@@ -85,7 +88,7 @@ class Metrics:
                        min((g["success_rate"] for g in groups), default=1), seconds(tail),
                        seconds(run["quantiles"]["response"]["mean_ns"]) + write,
                        max((seconds(g["response"]["mean_ns"]) for g in groups), default=0),
-                       bool(run["burst"]))
+                       seconds(whole["max_ns"]), bool(run["burst"]))
 
     def improves_on(self, old: Metrics) -> bool:
         return (self.tps > 1.03 * old.tps or self.success > old.success + 0.003
@@ -95,7 +98,9 @@ class Metrics:
     def far_exceeds(self, old: Metrics) -> bool:
         # The TPS of a burst depends on its one slowest attempt.
         has_more_tps = self.tps > 1.25 * old.tps and not old.is_burst
-        return (has_more_tps or self.success > old.success + 0.05
+        # More clients take more attempts from a backlog, and finish them after the load has ended.
+        has_more_success = self.success > old.success + 0.05 and (old.is_burst or self.tps > old.tps)
+        return (has_more_tps or has_more_success
                 or (self.tps > 0.95 * old.tps and self.success >= old.success
                     and self.mean < min(old.mean / 2, old.mean - 0.01)))
 
@@ -130,12 +135,21 @@ class System:
         after = self.after(name)
         if after is None or after.improves_on(self.metrics):
             return after is not None
+        if name == "trouble" and after.longest < self.metrics.longest / 2:
+            return True  # a stall that hit few attempts shows only in the longest wait
         before, both = (self.after(first), self.after(first, name)) if first else (None, None)
         return before is not None and both is not None and both.improves_on(before)
 
     def helps_much(self, name: str) -> bool:
         after = self.after(name)
         return after is not None and after.far_exceeds(self.metrics)
+
+    def always_lacks_clients(self) -> bool:
+        """A stalled node hits a holder in some runs and not in others, so one pair is not enough."""
+        is_stall = "start" in self.case.locks[LOCK].get("bad_node", {})
+        pairs = [(self.after(*seeds) if seeds else self.metrics, self.after(*seeds, "clients"))
+                 for seeds in (("seed",) * n for n in range(3 if is_stall else 1))]
+        return all(old and new and new.far_exceeds(old) for old, new in pairs)
 
     def is_limited(self) -> bool:
         likely = CLAIMS.get(self.causes[0]["kind"], []) if self.causes else []
@@ -174,7 +188,7 @@ class System:
             if has_passed and calm.success == 1 and calm.p99 < 0.05:
                 yield f"verdict: saturated, although the lock keeps up; {self.text}"
         is_own_choice = "clients" not in load and "--clients" not in self.text + str(verdict["reasons"])
-        if is_own_choice and self.run["durations"]["queue_lag"]["count"] and self.helps_much("clients"):
+        if is_own_choice and self.run["durations"]["queue_lag"]["count"] and self.always_lacks_clients():
             yield f"clients: lockmark's choice is a hidden limit, behind {self.text}"
 
     def check_what_if(self, found: Run) -> Iterator[str]:
@@ -191,6 +205,8 @@ class System:
             settings = [f"--set={setting}" for setting in change["settings"]]
             after = Metrics.of(self.result_of(calm, *([] if change["id"] == "clients" else [clients]), *settings))
             is_best = change["id"] == found["best"]
+            if not is_best and after.p99 >= 0.9 * before.p99:
+                after.mean = before.mean  # "no gain" is about the TPS, the success rate and p99
             if not after.improves_on(before) if is_best else after.far_exceeds(before):
                 yield f"what-if: {change['name']} is not as in {found['text']}"
 
