@@ -252,7 +252,7 @@ bool mostly_thinks(const result& r, const wait_analysis& waits) {
 std::optional<cause> oversized_burst(const result& r) {
   if (r.job.burst == 0 || r.totals.counts[counter::refused_deadline] == 0 ||
       key_utilization(r) == 0 || (r.job.connections.is_pool() && r.found.waits.contended == 0) ||
-      total_ns(r, series::release) > total_ns(r, series::hold))
+      (r.job.connections.is_pool() && total_ns(r, series::release) > total_ns(r, series::hold)))
     return std::nullopt;
   const bool is_constant =
       r.job.hold.kind == config::distribution::shape::constant && r.job.operations.empty();
