@@ -88,7 +88,7 @@ foreach(folder IN ITEMS
     harness/async harness/stored harness/verdict
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants
-    harness/agents harness/report harness/limits harness/metrics
+    harness/agents harness/report harness/effects harness/limits harness/metrics
     workloads deploy/local deploy/inject drivers runner studies program)
   add_subdirectory(${folder})
 endforeach()

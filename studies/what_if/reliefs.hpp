@@ -4,15 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "harness/effects/effects.hpp"
 #include "harness/result/result.hpp"
 
 namespace lockmark::what_if {
-
-struct relief {
-  std::string id;                     // "pool"
-  std::string name;                   // "a pool of 8"
-  std::vector<std::string> settings;  // as for --set
-};
 
 // The job at a steady load and without faults. Stages become their highest load.
 config::job steady_job(config::job job);

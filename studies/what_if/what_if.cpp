@@ -7,14 +7,13 @@
 #include "deploy/inject/fault_needs.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/effects/effects.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/result/result_json.hpp"
-#include "harness/stats/random.hpp"
 #include "harness/trace/spool.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "runner/execution/traces.hpp"
-#include "studies/what_if/effects.hpp"
 
 namespace lockmark::what_if {
 namespace {
@@ -128,14 +127,9 @@ class experimenter {
     return std::clamp(rounds, fewest_rounds, most_rounds);
   }
 
-  // In a random order, so that no change always follows the same one.
   void play_round(std::size_t round) {
-    std::vector<trial*> left{&unchanged_};
-    for (trial& t : trials_) left.push_back(&t);
-    stats::random_source random(job_.seed, round);
-    for (; !left.empty() && !has_ended(); left.pop_back()) {
-      std::swap(left.back(), left[random.below(left.size())]);
-      measure(*left.back(), round);
+    for (trial* t : order_of_round(unchanged_, trials_, job_.seed, round)) {
+      if (!has_ended()) measure(*t, round);
     }
   }
 

@@ -1,4 +1,4 @@
-#include "studies/what_if/effects.hpp"
+#include "harness/effects/effects.hpp"
 
 #include <fmt/format.h>
 
@@ -9,6 +9,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/text/text.hpp"
+#include "harness/stats/random.hpp"
 
 namespace lockmark::what_if {
 namespace {
@@ -133,23 +134,6 @@ bool helps_more(const stored::tried_change& a, const stored::tried_change& b) {
   return a.p99_ns.after.value_or(HUGE_VAL) < b.p99_ns.after.value_or(HUGE_VAL);
 }
 
-// "raises TPS from 190 to 300, but raises p99 from 1.0 ms to 9.0 ms".
-std::string effect_text(const stored::tried_change& c) {
-  const gains g(c);
-  std::vector<std::string> better, worse;
-  const auto add = [&](const gain& its, const char* metric, const stored::effect& e, auto text) {
-    if (!its.is_certain() && !its.is_loss()) return;
-    (its.is_certain() ? better : worse)
-        .push_back(fmt::format("{} {} from {}{} to {}{}", e.after > e.before ? "raises" : "lowers",
-                               metric, e.before_is_bound ? "over " : "", text(e.before.value_or(0)),
-                               e.after_is_bound ? "over " : "", text(e.after.value_or(0))));
-  };
-  add(g.tps, "TPS", c.tps, report::rate_text);
-  add(g.success, "the success rate", c.success_rate, report::share_text);
-  add(g.p99, "p99", c.p99_ns, report::ns_text);
-  return joined(better, {}, " and ") + (worse.empty() ? "" : ", but " + joined(worse, {}, " and "));
-}
-
 std::string conclusion_of(const std::vector<stored::tried_change>& changes,
                           const stored::tried_change* best) {
   std::string text;
@@ -177,6 +161,33 @@ std::string conclusion_of(const std::vector<stored::tried_change>& changes,
 }
 
 }  // namespace
+
+std::string effect_text(const stored::tried_change& c) {
+  const gains g(c);
+  std::vector<std::string> better, worse;
+  const auto add = [&](const gain& its, const char* metric, const stored::effect& e, auto text) {
+    if (!its.is_certain() && !its.is_loss()) return;
+    (its.is_certain() ? better : worse)
+        .push_back(fmt::format("{} {} from {}{} to {}{}", e.after > e.before ? "raises" : "lowers",
+                               metric, e.before_is_bound ? "over " : "", text(e.before.value_or(0)),
+                               e.after_is_bound ? "over " : "", text(e.after.value_or(0))));
+  };
+  add(g.tps, "TPS", c.tps, report::rate_text);
+  add(g.success, "the success rate", c.success_rate, report::share_text);
+  add(g.p99, "p99", c.p99_ns, report::ns_text);
+  return joined(better, {}, " and ") + (worse.empty() ? "" : ", but " + joined(worse, {}, " and "));
+}
+
+std::vector<trial*> order_of_round(trial& unchanged, std::vector<trial>& trials, std::uint64_t seed,
+                                   std::size_t round) {
+  std::vector<trial*> all{&unchanged};
+  for (trial& t : trials) all.push_back(&t);
+  stats::random_source random(seed, round);
+  for (std::size_t left = all.size(); left > 0; --left)
+    std::swap(all[left - 1], all[random.below(left)]);
+  std::ranges::reverse(all);
+  return all;
+}
 
 stored::what_if_section conclude(const std::vector<sample>& unchanged,
                                  const std::vector<trial>& trials) {

@@ -1,4 +1,4 @@
-#include "studies/what_if/effects.hpp"
+#include "harness/effects/effects.hpp"
 
 #include <gmock/gmock.h>
 

@@ -6,18 +6,24 @@
 // a notable gain, which also keeps several comparisons from finding one by chance.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "harness/stats/censored.hpp"
 #include "harness/stored/run_record.hpp"
-#include "studies/what_if/reliefs.hpp"
 
 namespace lockmark::what_if {
 
 inline constexpr std::size_t fewest_rounds = 3;
 inline constexpr std::size_t most_rounds = 10;
+
+struct relief {
+  std::string id;                     // "pool"
+  std::string name;                   // "a pool of 8"
+  std::vector<std::string> settings;  // as for --set
+};
 
 // The headline metrics of one short run.
 struct sample {
@@ -31,6 +37,14 @@ struct trial {
   std::vector<sample> samples{};  // one for each round
   std::string failure{};          // why it could not be measured; empty if it could
 };
+
+// The unchanged job and the trials in a random order, so that no change always follows the same
+// one.
+std::vector<trial*> order_of_round(trial& unchanged, std::vector<trial>& trials, std::uint64_t seed,
+                                   std::size_t round);
+
+// "raises TPS from 190 to 300, but raises p99 from 1.0 ms to 9.0 ms". Empty without a clear effect.
+std::string effect_text(const stored::tried_change& c);
 
 // REQUIRES: no more than most_rounds samples.
 stored::what_if_section conclude(const std::vector<sample>& unchanged,
