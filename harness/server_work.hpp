@@ -67,6 +67,19 @@ inline void report_items(server_counters& to, const std::string& unit, std::uint
   to["report.items." + unit] = count;
 }
 
+// The CPU time of all threads of one node. `nodes`: in the whole cluster, as far as it is known.
+inline void report_cpu(server_counters& to, const std::string& node, double seconds,
+                       std::uint64_t nodes) {
+  if (seconds <= 0 || !(seconds < 1e12)) return;
+  to["report.cpu_us." + node] = static_cast<std::uint64_t>(seconds * 1e6);
+  to["report.last.nodes"] = nodes;
+}
+
+// What the server received from all its clients, in a unit of `traffic`. The difference to what the
+// run has sent shows other clients.
+inline constexpr const char* received_bytes = "report.received_bytes";
+inline constexpr const char* received_commands = "report.received_commands";
+
 // Names a server process whose totals are part of a reading. Two readings can be subtracted only if
 // they have the same sources, with start times that differ by no more than `start_tolerance_s`.
 // A server that reports no start time needs a name that changes with each restart.

@@ -2,12 +2,14 @@ lockmark_library(lm_measure OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES attempt_log.cpp error_counts.cpp gap_finder.cpp hiccup.cpp history_checker.cpp
     history_reader.cpp local_findings.cpp stage_meter.cpp
   COLD_SOURCES cgroup.cpp cpu_meter.cpp cpu_model.cpp fault_findings.cpp host.cpp logged_errors.cpp
-    noise.cpp proc_files.cpp resources.cpp run_processes.cpp server_report.cpp validity.cpp
+    noise.cpp proc_files.cpp resources.cpp run_processes.cpp server_cpu.cpp server_report.cpp
+    validity.cpp
   USES lm_async lm_base lm_check lm_config lm_faults lm_stats lm_waits fmt::fmt)
 lockmark_test(measure_test
   SOURCES cgroup_test.cpp cpu_meter_test.cpp cpu_model_test.cpp fault_findings_test.cpp
     history_checker_test.cpp logged_errors_test.cpp many_keys_test.cpp proc_files_test.cpp
-    resources_test.cpp sampled_keys_test.cpp stage_meter_test.cpp validity_test.cpp
+    resources_test.cpp sampled_keys_test.cpp server_cpu_test.cpp stage_meter_test.cpp
+    validity_test.cpp
   USES lm_measure LABELS unit)
 lockmark_test(allocation_test SOURCES allocation_test.cpp USES lm_measure LABELS server)
 lockmark_fuzz(proc_files_fuzz SOURCES proc_files_fuzz.cpp proc_files.cpp LONGEST 256)

@@ -6,8 +6,10 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "harness/measure/proc_files.hpp"
+#include "harness/measure/server_cpu.hpp"
 #include "harness/measure/validity.hpp"
 #include "harness/time/clock.hpp"
 
@@ -18,29 +20,35 @@ namespace lockmark::run {
 class cpu_meter {
  public:
   // `roots`: see run_processes.hpp. `cores`: the numbers of the cores that the run may use.
-  cpu_meter(std::filesystem::path proc, std::set<int> roots, std::set<int> cores);
+  // `servers`: the process of each node that lockmark has started, by its name.
+  cpu_meter(std::filesystem::path proc, std::set<int> roots, std::set<int> cores,
+            std::map<std::string, int> servers = {});
 
   void start(time_point now);
   // Sets other_programs_cores, run_queue_cores and `sharing`, as far as the system reports them.
-  void stop(time_point now, self_measurement& into) const;
+  // Returns the use of the `servers`, with their descendants, or no node if one of them is gone.
+  cpu_period stop(time_point now, self_measurement& into) const;
 
  private:
   struct process_use {
     double cpu_s = 0;
     double children_cpu_s = 0;
-    int stride = 1;                     // only threads whose id is a multiple of it are read
-    std::map<int, double> waiting_s{};  // by thread id
+    int stride = 1;                         // only threads whose id is a multiple of it are read
+    std::map<int, thread_times> threads{};  // by thread id
+    int server = 0;                         // the process of the node that it belongs to; 0: none
   };
   using run_use = std::map<int, process_use>;  // by process id
 
   run_use read_run() const;
   std::optional<core_times> read_cores() const;
-  double cpu_s_until(const run_use& after) const;
+  static double cpu_s_between(const run_use& before, const run_use& after);
+  node_cpu node_until(const run_use& after, const std::string& name, int server) const;
   std::optional<double> waiting_s_until(const run_use& after) const;
 
   std::filesystem::path proc_;
   std::set<int> roots_;
   std::set<int> cores_;
+  std::map<std::string, int> servers_;
   time_point started_;
   run_use run_before_;
   std::optional<core_times> cores_before_;

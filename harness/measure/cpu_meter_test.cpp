@@ -76,6 +76,25 @@ class fake_proc : public testing::Test {
   std::string root_ = testing::TempDir() + "lockmark-proc-XXXXXX";
 };
 
+TEST_F(fake_proc, a_node_has_the_cpu_time_of_its_children_and_not_that_of_lockmark) {
+  process(101, "postgres", self, {.ticks = 100});
+  process(102, "postgres", 101, {.ticks = 20});
+  process(103, "postgres", 101, {.ticks = 5});
+  cpu_meter meter(root_, {self}, {0, 1}, {{"primary", 101}});
+  meter.start(time_point{});
+  process(self, "lockmark", 1, {.ticks = 90});
+  process(101, "postgres", self, {.ticks = 110, .children_ticks = 15});
+  process(102, "postgres", 101, {.ticks = 50, .waiting_ms = 70});
+  remove("103");
+  self_measurement unused;
+  const cpu_period used = meter.stop(time_point{} + std::chrono::seconds{1}, unused);
+  ASSERT_EQ(used.nodes.size(), 1U);
+  EXPECT_NEAR(used.nodes[0].cpu_s, 0.5, 1e-9);
+  EXPECT_NEAR(used.nodes[0].core_wait_s, 0.07, 1e-9);
+  remove("101");
+  EXPECT_TRUE(meter.stop(time_point{} + std::chrono::seconds{2}, unused).nodes.empty());
+}
+
 TEST_F(fake_proc, a_run_with_its_own_server_does_not_adopt_others) {
   process(101, "redis-server", self);
   listens_on_6379(101);

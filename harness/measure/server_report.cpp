@@ -51,11 +51,16 @@ server_report take_report(server_counters& from) {
     } else if (take_prefix(name, "report.items.")) {
       found.item_unit = name;
       found.items = count;
+    } else if (take_prefix(name, "report.cpu_us.")) {
+      found.cpu.push_back({std::string(name), static_cast<double>(count) / 1e6});
     } else if (name == "report.last.free_bytes") {
       found.free_bytes = count;
     }
   }
   found.bytes = reported(from, "report.bytes");
+  found.nodes = reported(from, "report.last.nodes");
+  found.received_bytes = reported(from, received_bytes);
+  found.received_commands = reported(from, received_commands);
   found.is_trimmed = reported(from, "report.last.trimmed") > 0;
   std::erase_if(found.work, [](const server_work& w) { return w.total_us == 0; });
   std::erase_if(from, [](const auto& entry) { return entry.first.starts_with(report_prefix); });

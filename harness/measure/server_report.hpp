@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/measure/server_cpu.hpp"
 #include "harness/server_work.hpp"
 
 namespace lockmark::run {
@@ -17,6 +18,10 @@ struct server_report {
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> free_bytes;  // until the quota is full
   bool is_trimmed = false;
+  std::vector<node_cpu> cpu;
+  std::uint64_t nodes = 0;  // including those without a CPU time
+  std::uint64_t received_bytes = 0;
+  std::uint64_t received_commands = 0;
 };
 
 // Removes the reports from one reading, or from the growth between two readings.

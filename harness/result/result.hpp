@@ -199,9 +199,10 @@ struct result {
   // The cost, over the whole life of the load (warm-up to drain).
   std::uint64_t grants_in_all = 0;
   traffic sent;
-  server_counters server;       // deltas
-  double server_counted_s = 0;  // the time that the deltas cover
-  server_report server_did;     // in that time
+  server_counters server;                     // deltas
+  double server_counted_s = 0;                // the time that the deltas cover
+  server_report server_did;                   // in that time
+  std::optional<run::server_cpu> server_cpu;  // unset without a server
   std::vector<resource_use> resources;
   std::optional<bool> server_replied;  // after the load; unset if lockmark cannot ask it
   error_counts logged_errors;          // by an external client, during the load

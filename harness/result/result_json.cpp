@@ -248,6 +248,26 @@ json cost_section(const result& r) {
   return j;
 }
 
+json whole_or_null(const std::optional<double>& ns) {
+  return ns ? json(std::llround(*ns)) : json();
+}
+
+json server_cpu_section(const server_cpu& cpu) {
+  json j{{"unknown", cpu.why_unknown ? message_json(*cpu.why_unknown) : json()}};
+  if (cpu.source.empty()) return j;
+  j.update({{"source", cpu.source},
+            {"cycles_per_s", cpu.cycles_per_s},
+            {"connections", cpu.connections},
+            {"nodes", cpu.nodes},
+            {"busiest_node", cpu.busiest_node},
+            {"busiest_node_ns_per_cycle", whole_or_null(cpu.busiest_ns_per_cycle)},
+            {"cores", cpu.cores},
+            {"idle_cores", cpu.idle_cores},
+            {"main_thread_share", cpu.main_thread_share},
+            {"core_wait_share", cpu.core_wait_share}});
+  return j;
+}
+
 json marks_section(const result& r) {
   json all = json::array();
   for (const mark& m : r.marks) {
@@ -418,7 +438,7 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.23";
+  j["schema_version"] = "1.24";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -450,6 +470,8 @@ json to_json(const result& r) {
   j["handoff"] = handoff_section(r);
   j["fairness"] = fairness_section(r);
   j["cost_per_acquire"] = cost_section(r);
+  j["server_cpu_ns_per_cycle"] = r.server_cpu ? whole_or_null(r.server_cpu->ns_per_cycle) : json();
+  j["server_cpu"] = r.server_cpu ? server_cpu_section(*r.server_cpu) : json();
   j["resources"] = resources_section(r);
   j["server"] = server_section(r);
   j["safety"] = safety_section(r);

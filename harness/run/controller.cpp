@@ -87,7 +87,7 @@ std::optional<cpu_meter> cpu_meter_for(const setup& s, const worker_pool& worker
   const bool has_agents = workers.cores() > 0;
   auto roots = find_run_roots("/proc", getpid(), *s.servers, has_agents);
   if (!roots) return std::nullopt;
-  return cpu_meter("/proc", std::move(*roots), allowed_cores());
+  return cpu_meter("/proc", std::move(*roots), allowed_cores(), s.server_cpu.processes);
 }
 
 }  // namespace
@@ -168,6 +168,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
   }
   if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);
+    if (setup_.server_cpu.idle != nullptr) r.server_cpu = find_server_cpu(r);
     if (job_.writes()) co_await count_stock(r);
     draw_conclusions(r);
     co_await check_clusters(r);
@@ -321,6 +322,7 @@ void run_controller::open_window(result& r, time_point start, bool load_is_waiti
 
 task<void> run_controller::measure(result& r) {
   if (cpu_meter_) cpu_meter_->start(loop_.now());
+  const std::int64_t grants = collector_->sum(&gauges::granted);
   time_point start = loop_.now() + pool_.notice();
   if (window_.start_ns.load() == window::never) {
     open_window(r, start, false);
@@ -331,8 +333,12 @@ task<void> run_controller::measure(result& r) {
     window_.start_ns.store(to_ns(start));
   }
   co_await wait_until(start, phase::warming_up, went_);
-  window_began_ = {collector_->latest(&gauges::busy_ns), pool_.cpu_elsewhere_ns(), proxies_cpu_ns(),
-                   sample_host(), loop_.now()};
+  window_began_ = {collector_->latest(&gauges::busy_ns),
+                   pool_.cpu_elsewhere_ns(),
+                   proxies_cpu_ns(),
+                   sample_host(),
+                   loop_.now(),
+                   grants};
   watch_->begin_window(r);
   r.window_start_ns = to_ns(start);
   r.how = ending::complete;
@@ -385,7 +391,11 @@ task<void> run_controller::end_window(result& r) {
   r.self.cpu_waiting = waiting_share(window_began_.host, host_after, r.window_ns);
   r.self.times_throttled =
       host_after.times_throttled.value_or(0) - window_began_.host.times_throttled.value_or(0);
-  if (cpu_meter_) cpu_meter_->stop(loop_.now(), r.self);
+  if (cpu_meter_) {
+    server_processes_ = {
+        cpu_meter_->stop(loop_.now(), r.self),
+        static_cast<std::uint64_t>(collector_->sum(&gauges::granted) - window_began_.grants)};
+  }
   if (job_.cooldown) co_await cool_down(r);
 }
 

@@ -113,6 +113,9 @@ class run_controller {
   void warn_of_unknown_keys(result& r);
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
+  task<cpu_period> watch_idle_servers(duration length);
+  task<void> measure_idle_cpu(server_counters at_rest);
+  server_cpu find_server_cpu(const result& r) const;
   task<void> ask_lost_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
   task<void> discount_housekeeping(result& r, std::uint64_t rounds);
@@ -173,6 +176,8 @@ class run_controller {
   std::uint64_t connections_before_load_ = 0;
   std::uint64_t connections_after_load_ = 0;
   resource_meter resources_;
+  idle_cores idle_cores_;
+  cpu_evidence server_processes_;     // in the window
   std::uintmax_t logged_before_ = 0;  // bytes in the client's log when the load began
   std::optional<housekeeping::counter_overhead> overhead_;
   std::vector<std::uint64_t>
@@ -183,6 +188,7 @@ class run_controller {
     std::vector<std::int64_t> proxies_ns{};
     host_sample host{};
     time_point sampled_at{};
+    std::int64_t grants = 0;
   } window_began_;
 };
 

@@ -107,6 +107,7 @@ task<server_counters> run_controller::read_counters(duration within) {
 
 task<void> run_controller::open() {
   const server_counters at_rest = co_await read_counters(first_contact_within);
+  co_await measure_idle_cpu(at_rest);
   resources_ = resource_meter(at_rest);
   connections_before_load_ = found_in(at_rest, "now.connections");
   pool_started_ = true;

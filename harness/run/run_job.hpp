@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "harness/load/worker.hpp"
 #include "harness/measure/hiccup.hpp"
 #include "harness/measure/run_processes.hpp"
+#include "harness/measure/server_cpu.hpp"
 #include "harness/result/live.hpp"
 #include "harness/run/blocks.hpp"
 #include "harness/server_admin.hpp"
@@ -42,6 +44,14 @@ struct resource_setup {
   bool shares_server = false;  // with the lock, whose admin then looks after both
   std::function<std::unique_ptr<server_admin>(loop&)> make_admin{};
   const faults::injector* network = nullptr;  // adds the job's rtt, unless it shares the server
+};
+
+struct server_cpu_setup {
+  // Of a local: target, by name. Without them, the CPU time comes from the driver's counters.
+  std::map<std::string, int> processes{};
+  // Outlives the run, so that the next one need not measure it again. Null: nothing is measured.
+  idle_cores* idle = nullptr;
+  std::string connections{};  // the mode in effect; empty for an external client
 };
 
 struct setup {
@@ -92,6 +102,7 @@ struct setup {
 
   // Tells local servers from other programs. Unset: the CPU use of other programs is not measured.
   std::optional<server_location> servers{};
+  server_cpu_setup server_cpu{};
   // Removed from the error texts that drivers report.
   std::vector<std::string> secrets{};
 

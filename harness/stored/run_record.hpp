@@ -388,6 +388,16 @@ struct cost_section {
                   bytes_in_per_grant, wakeups_per_grant, server_commands_per_grant, server)
 };
 
+struct server_cpu_section {
+  optional<message> unknown;  // why the run has no server_cpu_ns_per_cycle
+  string source, connections, busiest_node;
+  uint64_t nodes = 0;
+  number busiest_node_ns_per_cycle;
+  double cycles_per_s = 0, cores = 0, idle_cores = 0, main_thread_share = 0, core_wait_share = 0;
+  LOCKMARK_FIELDS(unknown, source, connections, busiest_node, nodes, busiest_node_ns_per_cycle,
+                  cycles_per_s, cores, idle_cores, main_thread_share, core_wait_share)
+};
+
 struct resource_use {
   double peak = 0, end = 0, growth = 0;
   LOCKMARK_FIELDS(peak, end, growth)
@@ -525,6 +535,8 @@ struct run_record {
   } handoff;
   fairness_section fairness;
   cost_section cost_per_acquire;
+  number server_cpu_ns_per_cycle;
+  server_cpu_section server_cpu;
   named<resource_use> resources;
   struct server_section {
     number items_per_grant;
@@ -548,8 +560,8 @@ struct run_record {
   LOCKMARK_FIELDS(run, verdict, counts, success_rate, tps, samples, late_grants, longest_gap, marks,
                   faults, stages, operations, roles, what_if, cluster, trace, burst, standby,
                   deadlocks, writes, quantiles, durations, waits, handoff, fairness,
-                  cost_per_acquire, resources, server, safety, harness, hosts, client, provenance,
-                  limits, conclusion)
+                  cost_per_acquire, server_cpu_ns_per_cycle, server_cpu, resources, server, safety,
+                  harness, hosts, client, provenance, limits, conclusion)
 
   format_limits earlier;
 

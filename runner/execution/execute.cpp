@@ -11,6 +11,7 @@
 #include "deploy/local/effective_settings.hpp"
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/connections.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/guarding.hpp"
@@ -117,6 +118,17 @@ void connect_to_user(const run_request& e, run::setup& s) {
   s.pacer = e.pacer;
   s.idle_latency = e.idle_latency;
   s.on_leftovers = [](const std::string& text) { fmt::print(stderr, "\nlockmark: {}\n", text); };
+}
+
+run::server_cpu_setup server_cpu_of(resolved_target& where, const run::setup& s) {
+  if (where.form == "memory" || (s.external && !s.external->has_server)) return {};
+  run::server_cpu_setup cpu{.idle = &where.idle_cores};
+  for (const local::server_info& server : where.own ? where.own->servers() : where.local_servers)
+    cpu.processes[server.name] = server.pid;
+  if (!s.external)
+    cpu.connections =
+        connections_in_effect(s.lock.name, config::print_connections(s.job.connections));
+  return cpu;
 }
 
 // Shows the run to Prometheus from its start, and to the callback that may end it early.
@@ -273,9 +285,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   if (where.form == any_server_form && inject::needs_of(e.job).proxies && e.check_proxy_is_used) {
     e.check_proxy_is_used(lock, {where.url, run_names, options});
   }
-  const auto way_of = [&](std::uint32_t participant) {
-    return injector ? injector->url_of(participant) : where.url;
-  };
+  const auto way_of = [&](std::uint32_t n) { return injector ? injector->url_of(n) : where.url; };
   const run::process_pool_setup apart_setup{
       .job = e.job,
       .lock = lock,
@@ -304,6 +314,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .reimplements = library_of(lock.name, lock.algorithm)};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   set_up_verdicts(where, s);
+  if (e.host->starts_processes()) s.server_cpu = server_cpu_of(where, s);
   resource.attach(s, url);
   s.client_log = client_log;
   std::tie(s.keys, s.needs_rows, s.trace) = std::tie(run_names.keys, needs_rows, trace);

@@ -8,6 +8,11 @@
 
 namespace lockmark::cli {
 
+std::string connections_in_effect(std::string_view lock, const std::string& mode) {
+  if (mode != "auto") return mode;
+  return backends::of<&backend::shares_connection>(backend_of(lock)) ? "shared" : "per_client";
+}
+
 report::row with_backend_labels(report::row r) {
   const std::string_view name = backend_of(r.lock);
   // Only a built-in lock is known to write in its transactions.
@@ -22,9 +27,7 @@ report::row with_backend_labels(report::row r) {
     r.connections.clear();
     return r;
   }
-  if (r.connections == "auto") {
-    r.connections = backends::of<&backend::shares_connection>(name) ? "shared" : "per_client";
-  }
+  r.connections = connections_in_effect(r.lock, r.connections);
   if (!r.is_unmeasured())
     r.is_pipelined = r.connections == "shared" && !r.has_one_client_per_instance;
   r.reimplements = library_of(r.lock, r.implementation);

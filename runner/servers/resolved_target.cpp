@@ -62,6 +62,7 @@ resolved_target at_local(const local::cluster_info& cluster, const std::string& 
   resolved_target p = at(url, topology);
   p.setting_warnings = warn_of_settings(cluster);
   p.local_name = topology;
+  p.local_servers = cluster.servers;
   if (p.form.starts_with("postgres") && !local::postgres_variables().empty()) {
     p.url += url.find('?') == url.npos ? "?environment=ignore" : "&environment=ignore";
   }

@@ -11,6 +11,7 @@
 #include "deploy/inject/server_links.hpp"
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/effective_settings.hpp"
+#include "harness/measure/server_cpu.hpp"
 
 namespace lockmark::cli {
 
@@ -26,6 +27,8 @@ struct resolved_target {
   // Of local servers, with their settings: "redis?appendonly=yes". Empty for other targets.
   std::string local_name;
   local::setting_warnings setting_warnings;
+  std::vector<local::server_info> local_servers{};  // as they were started
+  run::idle_cores idle_cores{};                     // empty until a run has measured them
 };
 
 // Reads "redis://...", "memory:", ... ; starts the servers of "local:NAME", unless `lockmark up`

@@ -131,6 +131,17 @@ void report_member(std::string_view page, const std::string& member, server_coun
   }
 }
 
+void report_process(std::string_view page, server_counters& to) {
+  if (!gauge_in(page, "etcd_server_is_leader")) return;
+  std::uint64_t nodes = 1;
+  for (std::string_view rest = page; !rest.empty();) {
+    const std::string_view line = next_line(rest);
+    if (line.starts_with("etcd_network_active_peers{") && line.ends_with(" 1")) ++nodes;
+  }
+  report_cpu(to, fmt::format("member {}", member_id(page)),
+             gauge_in(page, "process_cpu_seconds_total").value_or(0), nodes);
+}
+
 std::string_view durability_between(std::string_view before, std::string_view after) {
   const auto growth = [&](std::string_view name) {
     const auto from = gauge_in(before, name), to = gauge_in(after, name);

@@ -42,6 +42,8 @@ void mark_member(std::string_view page, const std::string& address, server_count
 
 // The causes of latency on a member's page; see harness/server_work.hpp.
 void report_member(std::string_view page, const std::string& member, server_counters& to);
+// The member's CPU time. Two addresses of one member count once.
+void report_process(std::string_view page, server_counters& to);
 
 // The fact "server.durability", from a member's pages before and after two consecutive writes.
 // etcd does not report --unsafe-no-fsync, but it counts no log syncs with that flag.

@@ -148,6 +148,7 @@ class etcd_driver final : public driver {
       mark_member(page.text, to_string(member), sum);
       for (const auto& [name, value] : counters_in(page.text)) sum[name] += value;
       report_member(page.text, to_string(member), sum);
+      if (!is_proxied_) report_process(page.text, sum);
       const auto watches = gauge_in(page.text, "etcd_debugging_mvcc_watcher_total");
       if (watches && *watches < 1e12) sum["now.watches"] += static_cast<std::uint64_t>(*watches);
       const auto syncing_s = gauge_in(page.text, "etcd_disk_wal_fsync_duration_seconds_sum");
@@ -155,6 +156,7 @@ class etcd_driver final : public driver {
         sum["fsync_us." + to_string(member)] = static_cast<std::uint64_t>(*syncing_s * 1e6);
       }
     }
+    if (sum.contains("commands")) sum[received_commands] = sum["commands"];
     co_return sum;
   }
 

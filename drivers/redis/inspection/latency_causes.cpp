@@ -104,6 +104,16 @@ void report_info(std::string_view info, std::string_view commandstats,
                      passing_keys > lasting_keys + few_keys);
 }
 
+// Replicas count as nodes, but are not read. The children write snapshots and rewrite the log.
+void report_process(std::string_view info, const std::string& address, server_counters& to) {
+  double seconds = 0;
+  for (const char* name :
+       {"used_cpu_user", "used_cpu_sys", "used_cpu_user_children", "used_cpu_sys_children"})
+    seconds += std::strtod(std::string{info_field(info, name)}.c_str(), nullptr);
+  report_cpu(to, address, seconds, 1 + number_in(info_field(info, "connected_slaves")));
+  to[received_bytes] = number_in(info_field(info, "total_net_input_bytes"));
+}
+
 std::optional<std::uint64_t> main_thread_busy_us(std::string_view info) {
   const auto seconds = [info](const std::string& name) {
     return std::strtod(std::string{info_field(info, name)}.c_str(), nullptr);

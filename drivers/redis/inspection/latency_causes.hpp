@@ -25,6 +25,9 @@ void report_info(std::string_view info, std::string_view commandstats,
 // The time for which the thread that runs commands has been busy. Nothing if INFO does not show it.
 std::optional<std::uint64_t> main_thread_busy_us(std::string_view info);
 
+// The CPU time of the whole process, and the bytes that it has received.
+void report_process(std::string_view info, const std::string& address, server_counters& to);
+
 // Adds up one server's expiry cycles that ran until their time limit, over several readings.
 //
 // Redis runs a long cycle `hz` times a second, and short ones between commands. It reports only

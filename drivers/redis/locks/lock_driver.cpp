@@ -327,6 +327,7 @@ class redis_driver final : public driver {
       counted["cpu_us." + to_string(server.address())] = *cpu_us;
     if (!has_counters_) co_return;
     const std::string address = to_string(server.address());
+    report_process(stats, address, counted);
     report_info(stats, commandstats, commands_of(recipe_, run_), address, counted);
     std::uint64_t effort = 0;  // it matters only if a cycle has reached its limit
     if (number_in(info_field(stats, "expired_time_cap_reached_count")) > 0) {
