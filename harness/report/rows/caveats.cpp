@@ -48,7 +48,7 @@ std::optional<double> time_at(const std::vector<stored::quantile>& all, double q
 
 bool affected_metrics::includes(const figure& f) const {
   if (f.in == unit::rate) return throughput;
-  return f.in == unit::time && includes_quantile(quantile_of(f));
+  return f.in == unit::time && f.from != source::server && includes_quantile(quantile_of(f));
 }
 
 double affected_metrics::gain(const figure& f) const {

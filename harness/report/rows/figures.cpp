@@ -459,6 +459,23 @@ constexpr std::array registry{
            .is = better::less,
            .read = unserved_clients,
            .is_per_run = true},
+    figure{.name = "server_cpu",
+           .words = "CPU time of the servers per cycle",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::server,
+           .read = [](saved r) { return of(r.server_cpu_ns_per_cycle); },
+           .column = {"CPU/cycle", "CPU/周期", "", 5, true},
+           .csv = "server_cpu_ns_per_cycle",
+           .json = "/server_cpu_ns_per_cycle"},
+    figure{.name = "busiest_node_cpu",
+           .words = "CPU time of the busiest node per cycle",
+           .in = unit::time,
+           .is = better::less,
+           .from = source::server,
+           .read = [](saved r) { return of(r.server_cpu.busiest_node_ns_per_cycle); },
+           .csv = "busiest_node_cpu_ns_per_cycle",
+           .json = "/busiest_node_cpu_ns_per_cycle"},
 };
 
 static_assert(std::ranges::equal(registry, metric_names, {}, &figure::name));

@@ -21,7 +21,7 @@ namespace lockmark::report {
 
 enum class unit : std::uint8_t { time, rate, share, number, count };
 // The measurement that a metric summarizes. The percentiles of one source are in order.
-enum class source : std::uint8_t { other, response, writes, handoff };
+enum class source : std::uint8_t { other, response, writes, handoff, server };
 enum class better : std::uint8_t { more, less, neither };
 
 // A figure of one run. No value: the event did not happen, or it was not counted.
@@ -84,7 +84,9 @@ inline constexpr auto metric_names = std::to_array<std::string_view>({"success_r
                                                                       "sold_out",
                                                                       "rejected_writes",
                                                                       "deadlocks",
-                                                                      "unserved_clients"});
+                                                                      "unserved_clients",
+                                                                      "server_cpu",
+                                                                      "busiest_node_cpu"});
 
 // The name of a metric. A literal that is not in metric_names does not compile.
 struct metric_name {

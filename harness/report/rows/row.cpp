@@ -99,6 +99,8 @@ utilization utilization_of(const stored::run_record& s) {
   const double cores = std::max(1.0, static_cast<double>(s.provenance.host.cores));
   return {.server_cpu = shares.server_cpu_share,
           .server_disk = shares.server_fsync_share,
+          .server_thread = s.server_cpu.main_thread_share,
+          .server_core_wait = s.server_cpu.core_wait_share,
           .load_thread = std::max(own.busiest_worker_share, own.proxies_share),
           .scarce_cores = own.run_queue_cores < queuing_threads ? 0 : own.cpu_cores_used / cores,
           .client_queues = shares.key_wait_share + shares.pool_wait_share};
@@ -243,6 +245,7 @@ row row_of(const recorded_run& run) {
   r.clients = clients_of(run);
   r.has_one_client_per_instance = run.run.clients_per_instance == 1;
   r.busy = utilization_of(run);
+  r.server_cpu_unknown = run.server_cpu.unknown;
   if (run.has_writes()) read_writes(run.writes, r);
   r.safety_class = verdict.safety_class;
   r.durability = durability_of(run);

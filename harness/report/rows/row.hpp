@@ -50,7 +50,9 @@ struct operation_row {
 struct utilization {
   double server_cpu = 0;
   double server_disk = 0;
-  double load_thread = 0;  // the busiest one
+  double server_thread = 0;     // the one that does most of the work of a local server
+  double server_core_wait = 0;  // of the time in which a local server had work
+  double load_thread = 0;       // the busiest one
   double scarce_cores =
       0;  // of the machine's cores, what lockmark used while threads queued for one
   double client_queues = 0;  // of the attempts' time, the wait for keys and pooled connections
@@ -93,7 +95,8 @@ struct row {
   std::optional<bool> is_pipelined;
   std::optional<bool> syncs_to_disk;
   utilization busy;
-  std::vector<peak_trial> trials;  // by their clients; empty if there was no search
+  std::optional<message> server_cpu_unknown;  // the reason
+  std::vector<peak_trial> trials;             // by their clients; empty if there was no search
   std::string safety_class;
   std::string durability;  // of its servers' data, as these are set; empty: not known
   bool at_rate = false;  // attempts arrived by a rate: the speed is in the waits, not in the grants

@@ -16,6 +16,7 @@
 #include "harness/report/run/load_text.hpp"
 #include "harness/report/run/run_screen.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/run/server_cpu_text.hpp"
 #include "harness/report/run/what_if_text.hpp"
 #include "harness/report/text/run_numbers.hpp"
 #include "harness/report/text/text.hpp"
@@ -180,6 +181,8 @@ class brief_entries {
     copy_list("operations", row_.operations, badness_of_operation);
     copy_list("stages", run_.stages, badness_of_stage);
     copy("wait").may = when_short::omit;
+    if (run_.server_cpu.busiest_node_ns_per_cycle)
+      entries_.push_back({"server CPU", {server_cpu_text(run_)}, tone::plain, when_short::omit});
   }
 
   void add_causes() {

@@ -1,7 +1,9 @@
 // The default table: one row per lock, with columns from three scenarios.
 #include <algorithm>
 #include <array>
+#include <map>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
@@ -20,6 +22,7 @@ struct overview_column {
 constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
     overview_column{"many keys", peak_scenario, "", 3, "clients"},
+    overview_column{"many keys", peak_scenario, "server_cpu", 5},
     overview_column{"1 client", latency_scenario, "p50", 4},
     overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
@@ -49,11 +52,14 @@ std::vector<overview_column> columns_for(const std::vector<row_refs>& locks, boo
   const auto has_long_name = [](const row_refs& lock) {
     return name_with_options(*lock.front()).size() > short_name;
   };
+  const auto has_cost = [](const row* r) { return (*r)["server_cpu"].value.has_value(); };
+  const row_refs peaks = column_of(locks, peak_scenario);
   std::vector<overview_column> columns;
   for (overview_column c : overview_columns) {
     if (is_brief && c.scenario == hot_key_scenario) c.group = "hot key";
     if (is_brief && c.metric.empty() && std::ranges::any_of(locks, has_long_name)) c.head = "@";
-    if (!c.metric.empty() || has_search(column_of(locks, peak_scenario))) columns.push_back(c);
+    if (c.metric == "server_cpu" && std::ranges::none_of(peaks, has_cost)) continue;
+    if (!c.metric.empty() || has_search(peaks)) columns.push_back(c);
   }
   return columns;
 }
@@ -89,6 +95,16 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
     table.rows.push_back(std::move(cells));
   }
   return table;
+}
+
+void add_unknown_costs(const row_refs& peaks, layout_parts& to) {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const row* r : peaks) {
+    if (r->server_cpu_unknown && !(*r)["server_cpu"].value)
+      by_reason[text_of(*r->server_cpu_unknown, to.in)].push_back(name_with_options(*r));
+  }
+  for (const auto& [why, locks] : by_reason)
+    to.notes.push_back(sentence_of({"table_cpu_unknown", {joined(locks), why}}, to.in));
 }
 
 sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& found,
@@ -147,6 +163,7 @@ void add_overview(const comparison& c, layout_parts& to) {
   to.tables = {overview_table(locks, found, to)};
   to.sources = locks;
   found.add_notes(to);
+  if (!to.is_brief) add_unknown_costs(column_of(locks, peak_scenario), to);
   to.charts = {overview_chart(locks, found, false, to.in),
                overview_chart(locks, found, true, to.in)};
   if (const row_refs peaks = column_of(locks, peak_scenario); has_search(peaks)) {

@@ -27,7 +27,8 @@ constexpr std::string_view csv_column_order =
     "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
     "limits,granted_p50_ns,granted_p99_ns,late_grants,refused_metrics,clients,pipelined,"
     "syncs_to_disk,operation_p50_ns,operation_p99_ns,retries,lost_updates,oversold,sold_out,"
-    "rejected_writes,deadlocks,write,control,database";
+    "rejected_writes,deadlocks,write,control,database,latency_span,latency_p50_ns,"
+    "latency_p99_ns,unserved_clients";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {
@@ -74,6 +75,8 @@ record setup_fields(const row& r) {
   fields.emplace_back("write", text_or_null(r.write_mode));
   fields.emplace_back("control", r.is_control);
   fields.emplace_back("database", text_or_null(r.database));
+  fields.emplace_back("server_cpu_unknown",
+                      r.server_cpu_unknown ? json(text_of(*r.server_cpu_unknown)) : json());
   return fields;
 }
 

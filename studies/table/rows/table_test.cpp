@@ -138,13 +138,14 @@ TEST(table, csv) {
             "late_grants,refused_metrics,clients,pipelined,syncs_to_disk,"
             "operation_p50_ns,operation_p99_ns,retries,lost_updates,oversold,sold_out,"
             "rejected_writes,deadlocks,write,control,database,latency_span,latency_p50_ns,latency_"
-            "p99_ns,unserved_clients\r");
+            "p99_ns,unserved_clients,server_cpu_ns_per_cycle,busiest_node_cpu_ns_per_cycle,"
+            "server_cpu_unknown\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
             ",,,,,,,,,false,,true,redis/lua,,true,,,,,,pass,PASS,undecided,,,,,,,,"
-            ",,,,,,,,,,false,,acquire,1200000,12340000,\r");
+            ",,,,,,,,,,false,,acquire,1200000,12340000,,,,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
@@ -154,7 +155,7 @@ TEST(table, csv) {
       "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
       "redis/setnx,,true,,,,,,undecided,\"UNDECIDED: the run has not ended yet, or was killed\","
       "undecided,,,,,,,,"
-      ",,,,,,,,,,false,,acquire,,,\r");
+      ",,,,,,,,,,false,,acquire,,,,,,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -185,18 +186,19 @@ TEST(table, json_keys) {
     for (const auto& item : r.items()) keys.push_back(item.key());
     EXPECT_THAT(
         keys,
-        ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
-                    "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
-                    "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
-                    "operation_ns", "retries", "lost_updates", "oversold", "sold_out",
-                    "rejected_writes", "deadlocks", "safety_class", "durability", "violations",
-                    "valid", "reasons", "bound", "run", "progress", "errors", "top_error",
-                    "top_error_count", "bound_metrics", "refused_metrics", "connections",
-                    "reimplementation", "sweep", "measured", "name", "client_file",
-                    "safety_declared", "started_utc", "cpu", "server_version", "client_version",
-                    "lockmark_version", "grade", "headline", "clients", "pipelined",
-                    "syncs_to_disk", "write", "control", "database", "latency_span",
-                    "latency_p50_ns", "latency_p99_ns", "unserved_clients", "command_grade"));
+        ElementsAre(
+            "lock", "topology", "scenario", "success_rate", "tps", "samples", "acquire_ns",
+            "handoff_ns", "fairness", "worst_client", "commands_per_acquire",
+            "server_commands_per_acquire", "recovery_ns", "granted_ns", "late_grants",
+            "operation_ns", "retries", "lost_updates", "oversold", "sold_out", "rejected_writes",
+            "deadlocks", "server_cpu_ns_per_cycle", "busiest_node_cpu_ns_per_cycle", "safety_class",
+            "durability", "violations", "valid", "reasons", "bound", "run", "progress", "errors",
+            "top_error", "top_error_count", "bound_metrics", "refused_metrics", "connections",
+            "reimplementation", "sweep", "measured", "name", "client_file", "safety_declared",
+            "started_utc", "cpu", "server_version", "client_version", "lockmark_version", "grade",
+            "headline", "clients", "pipelined", "syncs_to_disk", "write", "control", "database",
+            "server_cpu_unknown", "latency_span", "latency_p50_ns", "latency_p99_ns",
+            "unserved_clients", "command_grade"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
