@@ -158,13 +158,16 @@ std::optional<message> doubt_about_peak(const report::row& peak,
     return message{"peak_still_rising",
                    {with_separators(peak.clients),
                     peak.connections == "shared" ? " --connections shared" : ""}};
-  if (busy.server_cpu >= run::saturated_cpu_share || busy.server_disk >= run::saturated_fsync_share)
+  if (std::max(busy.server_cpu, busy.server_thread) >= run::saturated_cpu_share ||
+      busy.server_disk >= run::saturated_fsync_share)
     return std::nullopt;
   if (peak.is_external()) return message{"peak_external_client", {}};
   if (busy.load_thread > busy_thread_share * (1 - busy.server_cpu))
     return because("peak_load_thread", busy.load_thread);
   if (busy.scarce_cores > 1 - run::saturated_cpu_share)
     return because("peak_scarce_cores", busy.scarce_cores);
+  if (busy.server_core_wait > 1 - run::saturated_cpu_share)
+    return because("peak_server_lacked_core", busy.server_core_wait);
   const double queued = std::max(busy.client_queues, beyond.client_queues);
   if (queued > run::notable_queue_share) return because("peak_client_queues", queued);
   return std::nullopt;
