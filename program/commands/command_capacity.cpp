@@ -47,9 +47,10 @@ void declare_capacity_options(CLI::App& app, capacity_options& g) {
       ->type_name("JOB");
   declare_each(app, "--slo", g.slos, "OBJECTIVE",
                "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
-  declare(app, "--want", g.want, "RATE",
-          "answer whether the lock sustains this rate, such as 2000/s, and plan for it (default: "
-          "the rate of the trace, or else no answer and a plan for the confirmed rate)");
+  declare_each(app, "--want", g.want, "RATE",
+               "answer whether the lock sustains this rate, such as 2000/s, and plan for it; "
+               "repeatable, or a list such as 2000/s,5000/s (default: the rate of the trace, or "
+               "else no answer and a plan for the confirmed rate)");
   app.add_option("--require", g.required,
                  "exit with status 1 if an answer is NO, and with 3 if it is UNKNOWN; the value is "
                  "yes, or a condition that adds to --slo or --want, such as 'p99<20ms' or "

@@ -6,16 +6,17 @@ lockmark_library(lm_capacity_search OPTIMIZE O2 ALSO_IN_DEBUG
     model/observed.cpp
     model/queue_model.cpp model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp
     measure/step_meter.cpp measure/stepper.cpp
-  USES lm_config lm_measure lm_report lm_run lm_stats lm_trace)
+  USES lm_config lm_effects lm_measure lm_report lm_run lm_stats lm_trace)
 lockmark_library(lm_capacity OPTIMIZE Og
   SOURCES capacity_command.cpp capacity_options.cpp capacity_rows.cpp capacity_runs.cpp
-    answer/answer.cpp answer/diagnosis.cpp answer/plan.cpp answer/plan_timeouts.cpp
-    answer/words.cpp measure/study.cpp measure/study_budget.cpp
+    answer/advice.cpp answer/answer.cpp answer/diagnosis.cpp answer/plan.cpp
+    answer/plan_servers.cpp answer/plan_timeouts.cpp
+    answer/words.cpp measure/study.cpp measure/study_advice.cpp measure/study_budget.cpp
     measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp
     measure/study_sweep.cpp report/saved_study.cpp report/prometheus.cpp report/report_chart.cpp
     report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp
     report/report_brief.cpp report/report_output.cpp report/report_pages.cpp
-    report/report_summary.cpp
+    report/report_growth.cpp report/report_summary.cpp
   USES lm_capacity_search lm_runner)
 
 lockmark_test(capacity_test

@@ -125,7 +125,10 @@ class capacity_command_run {
     const capacity::saved_study was = capacity::load_study(saved);
     const capacity::saved_study now = capacity::load_study(studies_[index]);
     return was.complete == true && was.job == now.job && was.objectives == now.objectives &&
-           was.wanted_per_s == now.wanted_per_s && backend_of(rows_[index].job.job.lock) != "exec";
+           was.wanted_per_s == now.wanted_per_s &&
+           std::ranges::equal(was.growth, now.growth, {}, &capacity::saved_growth::wanted_per_s,
+                              &capacity::saved_growth::wanted_per_s) &&
+           backend_of(rows_[index].job.job.lock) != "exec";
   }
 
   // The index records which study belongs to which row.
@@ -244,6 +247,7 @@ class capacity_command_run {
         });
     study.find_rate();
     study.find_server_rate();
+    study.test_advice();
     study.plan();
     study.sweep();
     found.is_complete = true;
@@ -279,6 +283,7 @@ class capacity_command_run {
       found.stalls.reset();
       found.model.clear();
       found.plan.clear();
+      found.advice_tests.clear();
       end_early(end, end.status);
     } catch (const study_ended& end) {
       end_early(end, end.status);

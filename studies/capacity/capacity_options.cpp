@@ -1,8 +1,11 @@
 #include "studies/capacity/capacity_options.hpp"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/rows/figures.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/job_template.hpp"
@@ -44,6 +47,26 @@ void set_budget(capacity::settings& s, const capacity_options& g, std::size_t ro
   }
 }
 
+// "10,000/s" must not be read as two rates, so a comma separates rates only after a unit.
+void set_wanted_rates(const std::vector<std::string>& lists, capacity::settings& s) {
+  constexpr std::size_t most_rates = 8;
+  std::set<double> rates;
+  for (const std::string& list : lists) {
+    std::string rate;
+    for (const std::string_view piece : split(list, ',')) {
+      rate += (rate.empty() ? "" : ",") + std::string(piece);
+      if (rate.find('/') == std::string::npos) continue;
+      rates.insert(value_of("--want", config::parse_rate(std::exchange(rate, ""))).per_second());
+    }
+    if (!rate.empty()) rates.insert(value_of("--want", config::parse_rate(rate)).per_second());
+  }
+  if (rates.size() > most_rates)
+    throw usage_error("--want: give at most {} rates, not {}", most_rates, rates.size());
+  if (rates.empty()) return;
+  s.wanted_per_s = *rates.rbegin();
+  s.lower_per_s.assign(rates.begin(), std::prev(rates.end()));
+}
+
 // --require takes "yes", an objective or a rate. The last two add to --slo and --want.
 void apply_requirement(const std::string& given, capacity::settings& s) {
   s.is_required = true;
@@ -64,7 +87,7 @@ void apply_requirement(const std::string& given, capacity::settings& s) {
     const auto rate = config::parse_rate(text.substr(start.size()));
     const double per_s = value_of("--require", rate).per_second();
     if (s.wanted_per_s.value_or(per_s) != per_s) {
-      throw usage_error("--require: {} is not the only wanted rate; give one rate", given);
+      throw usage_error("--require: {} is not the highest wanted rate, which it applies to", given);
     }
     s.wanted_per_s = per_s;
     return;
@@ -106,7 +129,7 @@ capacity::settings capacity_settings(const capacity_options& g, std::size_t rows
                     std::ranges::count(g.set, "load.instances", key_in) == 0;
   s.sizes_backlog = !is_set("load.backlog");
   s.cell = time_of("--cell", g.cell);
-  if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
+  set_wanted_rates(g.want, s);
   for (const std::string& requirement : g.required) apply_requirement(requirement, s);
   for (const std::string& failure : g.failures) apply_requirement(opposite_of(failure), s);
   if (s.is_required && !s.wanted_per_s && g.load.trace.empty()) {

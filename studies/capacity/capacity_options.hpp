@@ -14,7 +14,7 @@ namespace lockmark::cli {
 struct capacity_options : command_options {
   std::string job;
   std::vector<std::string> slos;
-  std::string want;
+  std::vector<std::string> want;  // each may be a list
   std::vector<std::string> required;
   std::vector<std::string> failures;  // --fail
   std::string pause = config::print_duration(capacity::usual_pause);

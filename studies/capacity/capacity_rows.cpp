@@ -7,6 +7,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/config/target.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/client_option.hpp"
@@ -157,6 +158,8 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
                 (wait->second == "nowait" || wait->second == "skip_locked"));
   what.is_external = backend_of(lock.name) == "exec";
   what.locks_rows = lock.rows == row_place::own_table && !what.optimistic;
+  const auto target = config::parse_target(where.url);
+  what.is_cluster = where.local_servers.size() > 1 || (target && target->hosts.size() > 1);
   what.in_memory = where.form == "memory";
   return what;
 }

@@ -10,6 +10,7 @@
 #include "harness/load/worker.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/run/server_cpu_text.hpp"
 #include "harness/report/text/text.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/server_causes.hpp"
@@ -152,6 +153,14 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
         fmt::format("run {} is INVALID: {}", name, text_of(done.result.shortfalls.front())), 3);
   }
   auto seen = observe(done.result, name, objectives_);
+  const stored::server_cpu_section& cpu = done.written.server_cpu;
+  seen.cost = {done.written.server_cpu_ns_per_cycle,
+               cpu.busiest_node_ns_per_cycle,
+               cpu.cycles_per_s,
+               cpu.connections,
+               cpu.nodes,
+               cpu.core_wait_share > 1 - run::saturated_cpu_share,
+               report::server_cpu_text(done.written)};
   if (pacer != nullptr) return seen;
   runner_.log(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
                           percentile_text(seen.quantiles.front())));

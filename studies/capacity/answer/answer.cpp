@@ -6,20 +6,13 @@
 #include <cmath>
 
 #include "harness/base/strings.hpp"
-#include "harness/run/client_demand.hpp"
+#include "studies/capacity/answer/advice.hpp"
 #include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/model/deployment.hpp"
 
 namespace lockmark::capacity {
 namespace {
-
-constexpr const char* quieter_host =
-    "Measure on a quieter machine, or generate the load from other machines with --agents.";
-
-std::string followed_by(const std::string& first, const std::string& second) {
-  return first.empty() || second.empty() ? first + second : first + " " + second;
-}
 
 std::string limit_text(const rate_interval& limit) {
   return fmt::format("about {} (95 % interval: {} to {})", per_second_text(limit.estimate),
@@ -31,69 +24,24 @@ std::string budget_option(double seconds) {
                        : fmt::format("--budget {:.0f}m", std::ceil(seconds / 60));
 }
 
-// The clients or connections that the rate needs, and in any case more than the search had.
-std::uint64_t needed_for(const findings& f, double rate_per_s, std::uint64_t had) {
-  const std::uint64_t needed =
-      run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f));
-  return needed > had ? needed : 2 * had;
-}
-
-// The mean rate of a trace does not show how many clients its bursts need.
-std::string clients_text(const findings& f, double rate_per_s) {
-  if (f.trace) return "more";
-  return fmt::format("at least {}", needed_for(f, rate_per_s, f.search.saturated.clients));
-}
-
-std::string pool_fix(const findings& f, double rate_per_s) {
-  const full_load& full = f.search.saturated;
-  const std::uint64_t size =
-      needed_for(f, rate_per_s / static_cast<double>(full.instances), full.pool_size);
-  const bool lacks_clients = full.clients_are_fixed && size * full.instances > full.clients;
-  return fmt::format(
-      "Use a larger pool, such as --connections 'pool({})'{}.", size,
-      lacks_clients ? fmt::format(", and at least {} clients", size * full.instances) : "");
-}
-
-// Two digits, rounded down so that the value still fits.
-std::string fitting_hold_text(double hold_s) {
-  if (hold_s < 1e-6) return "";
-  const double unit = std::pow(10, std::floor(std::log10(hold_s)) - 1);
-  return fmt::format(", or cut the hold time to {} or less",
-                     seconds_text(unit * std::floor(hold_s / unit)));
-}
-
-std::string key_fix(const deployment& d) {
-  if (d.shards <= 1) return "";
-  return fmt::format("Split {} into {}{} keys{}.", keys_text(*d.keys, d.split_keys),
-                     d.shards_are_measured ? "" : "about ", with_separators(d.shards),
-                     fitting_hold_text(d.fitting_hold_s));
-}
-
-// The step that would reveal the server's limit if something else hides it.
-std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
-  switch (cause) {
-    case limit_cause::clients:
-      return fmt::format("Use {} clients (--clients).", clients_text(f, wanted_per_s));
-    case limit_cause::pool: return pool_fix(f, wanted_per_s);
-    case limit_cause::external_client:
-      return process_fix((f.server_search ? *f.server_search : f.search).saturated, wanted_per_s);
-    case limit_cause::load_generator:
-      return f.what.in_memory ? "Measure a real server." : quieter_host;
-    case limit_cause::connections:
-      return fmt::format("Allow {} connections on the server.", clients_text(f, wanted_per_s));
-    case limit_cause::unknown:
-    case limit_cause::key:
-    case limit_cause::server: break;
-  }
-  return "";
+// Empty if the limit is that of the client, which more servers do not raise.
+std::string bound_text(const findings& f, const deployment& d) {
+  if (!d.is_upper_bound || is_limit_of_client(d.server_cause)) return "";
+  return fmt::format("It takes at most {}, because one sustained {}.", servers_text(f, d),
+                     per_second_text(d.server_per_s));
 }
 
 std::string server_fix(const findings& f, const deployment& d) {
   std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
-  if (d.servers == 1U) return d.shards > 1 ? "One server is then enough." : "";
+  if (d.servers == 1U)
+    return d.shards > 1 ? fmt::format("One {} is then enough.", unit_name(f)) : "";
+  if (d.is_upper_bound) {
+    const std::string bound = bound_text(f, d);
+    return bound.empty() ? other : followed_by(bound, how_to_tighten(f, d));
+  }
   if (d.servers) {
     return followed_by(
-        fmt::format("Divide the keys among {} independent servers like this one{}.", *d.servers,
+        fmt::format("Divide the keys among about {}{}.", servers_text(f, d),
                     f.writes && !f.what.locks_rows ? ", each with its own database" : ""),
         other.empty() ? "" : "Fewer may do after this change: " + other);
   }
@@ -101,17 +49,13 @@ std::string server_fix(const findings& f, const deployment& d) {
   if (f.server_search->ended_as(search_ending::no_rate) && !f.server_search->blames_host()) {
     return "Even then, this server met the objective at no rate.";
   }
-  const std::string confirmed =
-      d.server_search == &f.search
-          ? "The number of servers is unknown."
-          : fmt::format("One server then sustains at least {}, but its limit is unknown.",
-                        per_second_text(d.server_per_s));
-  return followed_by(confirmed, other.empty() ? "Use a longer --budget." : other);
+  return followed_by("The number of servers is unknown.", how_to_tighten(f, d));
 }
 
 std::string fixes(const findings& f, const deployment& d) {
-  if (!f.has_queue_model) return fix_for(f, d.server_cause, d.wanted_per_s);
-  return followed_by(key_fix(d), server_fix(f, d));
+  const std::string fix = f.has_queue_model ? followed_by(key_fix(d), server_fix(f, d))
+                                            : fix_for(f, d.server_cause, d.wanted_per_s);
+  return followed_by(fix, tests_text(f.advice_tests));
 }
 
 std::string overload_text(const key_demand& demand, const key_overload& overload,
@@ -175,7 +119,7 @@ answer answer_within_confirmed_rate(const findings& f, const deployment& d, doub
             fmt::format("The objective was met, but it does not show that the hottest key is held "
                         "{} of the time.",
                         percent_text(d.wanted_per_s / key_ceiling_per_s(f))),
-            key_fix(d)};
+            followed_by(key_fix(d), tests_text(f.advice_tests))};
   }
   if (f.unmeasured_burst) {
     return {verdict::unknown, "burst",
@@ -277,11 +221,11 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
                                         "longer --budget.")};
 }
 
-answer answer_on_busy_host() {
+answer answer_on_busy_host(const std::string& fix = quieter_host) {
   return {
       verdict::unknown, "load_generator",
       "The load generator or its host held the search back, so it did not find the lock's limit.",
-      quieter_host};
+      fix};
 }
 
 answer answer_from_search(const findings& f, const deployment& d) {
@@ -295,9 +239,11 @@ answer answer_from_search(const findings& f, const deployment& d) {
   if (auto failing = answer_from_failures(f.search)) return *failing;
   if (auto refused = answer_from_refusals(f.search, d.wanted_per_s)) return *refused;
   const std::optional<rate_interval> limit = f.search.limit();
+  const std::string on_busy_host = followed_by(bound_text(f, d), quieter_host);
   if (limit && d.wanted_per_s > limit->high) {
     answer a = answer_above_limit(f, d, *limit);
-    if (a.is == verdict::unknown && f.search.had_busy_host()) return answer_on_busy_host();
+    if (a.is == verdict::unknown && f.search.had_busy_host())
+      return answer_on_busy_host(on_busy_host);
     if (unconfirmed && !d.servers) {
       a.fix = followed_by(a.fix, fmt::format("No rate was confirmed, so the plan is incomplete. {}",
                                              a.fix == unconfirmed->fix ? "" : unconfirmed->fix));
@@ -315,14 +261,14 @@ answer answer_from_search(const findings& f, const deployment& d) {
     return {verdict::unknown, "budget",
             fmt::format("It met the objective at {}, which is the highest rate that was tried.",
                         per_second_text(*confirmed)),
-            "Use a longer --budget."};
+            followed_by(bound_text(f, d), "Use a longer --budget.")};
   }
-  if (f.search.had_busy_host()) return answer_on_busy_host();
+  if (f.search.had_busy_host()) return answer_on_busy_host(on_busy_host);
   if (limit->high > 3 * limit->low || limit->estimate > 3 * *confirmed) {
     return {verdict::unknown, "margin",
             fmt::format("The steps disagreed, so only {} was confirmed. The limit is {}.",
                         per_second_text(*confirmed), limit_text(*limit)),
-            "Use a longer --budget."};
+            followed_by(bound_text(f, d), "Use a longer --budget.")};
   }
   return {verdict::unknown, "margin",
           fmt::format("The wanted rate is above the confirmed rate of {} and too close to the "

@@ -101,15 +101,15 @@ TEST(capacity_answer, follows_the_confirmed_rate_and_the_interval) {
   EXPECT_THAT(answer_line(many_keys_with_limit(801, 1000)), StartsWith("UNKNOWN margin"));
   EXPECT_THAT(answer_line(many_keys_with_limit(1099, 1000)), StartsWith("UNKNOWN margin"));
   EXPECT_THAT(answer_line(many_keys_with_limit(1101, 1000)),
-              AllOf(StartsWith("NO server"), HasSubstr("among 2 independent servers"),
+              AllOf(StartsWith("NO server"), HasSubstr("among about 2 independent servers"),
                     Not(HasSubstr("Split"))));
 }
 
 TEST(capacity_answer, does_not_blame_the_server_for_another_limit) {
   const findings usual = many_keys_with_limit(20'000, 1000);
   const auto expect = [](const findings& f, const char* start) {
-    EXPECT_THAT(answer_line(f), AllOf(StartsWith(start), Not(HasSubstr("independent servers"))));
-    EXPECT_TRUE(planned(f, "servers like this one")["servers"].is_null()) << start;
+    EXPECT_THAT(answer_line(f), AllOf(StartsWith(start), Not(HasSubstr("Divide the keys"))));
+    EXPECT_EQ(planned(f, "servers like this one")["is_upper_bound"], true) << start;
   };
   findings f = usual;
   f.search.saturated.limit = run::resource::load_generator;

@@ -140,10 +140,15 @@ std::string process_fix(const full_load& full, double wanted_per_s) {
   if (test.shows == process_test::result::lacked_cores) {
     return "Run the client on more cores, or on other machines with --agents.";
   }
-  const auto processes = static_cast<double>(test.processes);
-  const double needed = processes * wanted_per_s / (operating_share * full.per_s.value);
-  return fmt::format("Measure again with more processes, as with --set load.instances={:.0f}.",
-                     std::max(2 * processes, std::ceil(needed)));
+  return fmt::format("Measure again with more processes, as with --set load.instances={}.",
+                     needed_processes(full, wanted_per_s));
+}
+
+std::uint64_t needed_processes(const full_load& full, double wanted_per_s) {
+  const auto processes =
+      static_cast<double>(full.more_processes.value_or(process_test{}).processes);
+  const double factor = wanted_per_s / (operating_share * full.per_s.value);
+  return static_cast<std::uint64_t>(std::ceil(processes * std::clamp(factor, 2.0, 1e9)));
 }
 
 std::string stalls_text(const stall_pattern& stalls) {

@@ -12,6 +12,8 @@ namespace lockmark::capacity {
 std::string process_test_text(const full_load& full);
 // The step that raises a limit of the client's processes, or that can tell it from the server's.
 std::string process_fix(const full_load& full, double wanted_per_s);
+// REQUIRES: there was a test with more processes.
+std::uint64_t needed_processes(const full_load& full, double wanted_per_s);
 
 std::string stalls_text(const stall_pattern& stalls);
 // An answer if too many requests failed, and about as many at low rates as at high ones. The limit

@@ -15,92 +15,6 @@ using json = nlohmann::ordered_json;
 // Quantile of the normal distribution that is exceeded once in a thousand.
 constexpr double one_in_a_thousand = 3.09;
 
-std::string count_range(std::uint64_t least, std::uint64_t most) {
-  return least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most);
-}
-
-// The units that would do if the limit is at the upper end of its interval, without any margin.
-std::uint64_t fewest_units(const search_findings& search, double wanted_per_s, std::uint64_t most) {
-  const std::optional<rate_interval> limit = search.limit();
-  if (!limit) return most;
-  const double units = std::ceil(wanted_per_s / limit->high);
-  return static_cast<std::uint64_t>(std::clamp(units, 1.0, static_cast<double>(most)));
-}
-
-std::vector<std::string> runs_of(const search_findings& search) {
-  return search.run.empty() ? std::vector<std::string>{} : std::vector{search.run};
-}
-
-plan_line shards_line(const findings& f, const deployment& d) {
-  const double share = f.demand.hottest_share();
-  const double key_per_s = d.hottest_key_per_s / static_cast<double>(d.shards);
-  const double confirmed_key_per_s = f.search.confirmed_per_s().value_or(0) * share;
-  const std::uint64_t least =
-      d.shards_are_measured ? fewest_units(f.search, d.wanted_per_s, d.shards) : d.shards;
-  std::string why = d.shards_are_measured ? "No key needs to be split."
-                                          : "By calculation, no key needs to be split.";
-  if (d.shards > 1) {
-    why = fmt::format(
-        "Split {} into this many keys. The busiest then gets {}{}",
-        keys_text(*d.keys, d.split_keys), per_second_text(key_per_s),
-        d.shards_are_measured
-            ? fmt::format(", and {} was confirmed.", per_second_text(confirmed_key_per_s))
-            : ". This number is calculated, so measure the split keys to confirm it.");
-  }
-  return {"shards of the lock",
-          std::to_string(d.shards),
-          count_range(least, d.shards),
-          why,
-          runs_of(f.search),
-          {{"shards", d.shards},
-           {"shards_low", least},
-           {"shards_high", d.shards},
-           {"split_keys", d.split_keys},
-           {"measured", d.shards_are_measured},
-           {"key_per_s", key_per_s},
-           {"confirmed_key_per_s", confirmed_key_per_s}}};
-}
-
-std::string unknown_servers_text(const deployment& d) {
-  if (d.server_per_s <= 0) return "No rate was confirmed.";
-  return fmt::format("One server sustains at least {}, but its own limit was not confirmed.",
-                     per_second_text(d.server_per_s));
-}
-
-plan_line servers_line(const findings& f, const deployment& d) {
-  plan_line line{"servers like this one",   "unknown", "", unknown_servers_text(d),
-                 runs_of(*d.server_search), {}};
-  line.data = {{"servers", nullptr},
-               {"servers_low", nullptr},
-               {"servers_high", nullptr},
-               {"cost", d.polling_cost},
-               {"server_per_s", nullptr},
-               {"confirmed_server_per_s", d.server_per_s > 0 ? json(d.server_per_s) : json()}};
-  if (!d.servers) return line;
-  const std::uint64_t most = *d.servers;
-  const std::uint64_t least = fewest_units(*d.server_search, d.wanted_per_s * d.polling_cost, most);
-  const double each_per_s = d.wanted_per_s / static_cast<double>(most);
-  line.value = std::to_string(most);
-  line.range = count_range(least, most);
-  line.why = fmt::format(
-      "{} gets {}, and {} was confirmed{}{}.", most == 1 ? "It" : "Each",
-      per_second_text(each_per_s), per_second_text(d.server_per_s * d.polling_cost),
-      d.server_search == &f.search ? "" : " with keys that do not contend",
-      d.polling_cost < 1.005
-          ? ""
-          : fmt::format(", or {} after allowing for retries", per_second_text(d.server_per_s)));
-  if (most > 1) {
-    line.why +=
-        " Each is an independent copy of the measured target with an equal share of the "
-        "requests. Replicas add no capacity.";
-    if (f.writes && !f.what.locks_rows) line.why += " Each needs its own database for the rows.";
-  }
-  line.data["servers"] = line.data["servers_high"] = most;
-  line.data["servers_low"] = least;
-  line.data["server_per_s"] = each_per_s;
-  return line;
-}
-
 // The load of one unit, and the interval of the limit that applies to it.
 struct loaded_unit {
   double each_per_s = 0;
@@ -125,7 +39,8 @@ std::optional<loaded_unit> unit_of(const search_findings& search, double each_pe
 
 // Keys and servers each have a limit, and the closer one counts.
 std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
-  if (!d.servers || !f.search.confirmed_per_s() || (d.shards > 1 && !d.shards_are_measured)) {
+  if (!d.servers || d.is_upper_bound || !f.search.confirmed_per_s() ||
+      (d.shards > 1 && !d.shards_are_measured)) {
     return std::nullopt;
   }
   auto tightest =
@@ -247,6 +162,12 @@ plan_line storage_line(const storage_growth& s, double wanted_per_s) {
 
 }  // namespace
 
+findings asked_for(findings f, double wanted_per_s) {
+  f.wanted_per_s = wanted_per_s;
+  f.advice_tests.clear();
+  return f;
+}
+
 std::vector<plan_line> make_plan(const findings& f, const observation& holding,
                                  const observation* renewing) {
   const std::optional<double> wanted = rate_to_plan(f);
@@ -259,11 +180,8 @@ std::vector<plan_line> make_plan(const findings& f, const observation& holding,
                                               : "The confirmed rate. Use --want for another.",
                                {},
                                {{"wanted_per_s", *wanted}}}};
-  if (f.has_queue_model) {
-    plan.insert(plan.end(), {shards_line(f, d), servers_line(f, d)});
-  } else if (f.search.confirmed_per_s() < *wanted) {
-    return plan;
-  }
+  for (plan_line& line : plan_servers(f, d)) plan.push_back(std::move(line));
+  if (!f.has_queue_model && f.search.confirmed_per_s() < *wanted) return plan;
   if (auto headroom = headroom_line(f, d)) plan.push_back(std::move(*headroom));
   for (plan_line& line : plan_timeouts(f, d, holding, renewing)) plan.push_back(std::move(line));
   if (f.storage) plan.push_back(storage_line(*f.storage, *wanted));

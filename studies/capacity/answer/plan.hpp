@@ -13,6 +13,16 @@ namespace lockmark::capacity {
 std::vector<plan_line> make_plan(const findings& f, const observation& holding,
                                  const observation* renewing);
 
+// The same findings, with a lower wanted rate as the question.
+findings asked_for(findings f, double wanted_per_s);
+
+// The shards, the servers and the tests of the advice.
+std::vector<plan_line> plan_servers(const findings& f, const deployment& d);
+
+inline std::vector<std::string> runs_of(const search_findings& search) {
+  return search.run.empty() ? std::vector<std::string>{} : std::vector{search.run};
+}
+
 // The wait timeout, the lease or session timeout, and the cost of a crash.
 std::vector<plan_line> plan_timeouts(const findings& f, const deployment& d,
                                      const observation& holding, const observation* renewing);

@@ -1,10 +1,14 @@
 #include "studies/capacity/answer/plan.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cmath>
 
+#include "harness/config/key_load.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/stats/random.hpp"
+#include "studies/capacity/answer/advice.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 
@@ -26,7 +30,7 @@ TEST(capacity_plan, advises_only_shards_for_a_key_limit) {
   f.search = search_with_limit(f, 1000);
   EXPECT_EQ(planned(f, shard_line)["shards"], 25);
   EXPECT_EQ(planned(f, shard_line)["split_keys"], 5);
-  EXPECT_TRUE(planned(f, server_line)["servers"].is_null());
+  EXPECT_EQ(planned(f, server_line)["is_upper_bound"], true);
   f.server_search = search_with_limit(f, 30'000);
   EXPECT_EQ(planned(f, server_line)["servers"], 1);
   // Three tries for each grant double the commands.
@@ -154,6 +158,63 @@ void expect_a_plan_that_fits(const random_system& system) {
   if (const auto headroom = planned(f, "distance from the edge"); !headroom.is_null()) {
     EXPECT_GE(headroom["growth_factor_low"].get<double>(), 1);
   }
+}
+
+// The search ends below both true limits, because of the load generator, the clients or the budget.
+TEST(capacity_plan, never_gives_an_upper_bound_that_is_too_low) {
+  int bounds = 0;
+  for (std::uint64_t seed = 0; seed < 600; ++seed) {
+    random_system system(seed);
+    findings& f = system.found;
+    const double reached = 0.05 + (0.9 * stats::random_source(seed, 1).uniform01());
+    f.server_search.reset();
+    f.search =
+        search_with_limit(f, reached * std::min(system.key_limit_per_s, system.server_limit_per_s));
+    search_conclusion ending = f.search.conclusion.value_or(search_conclusion{});
+    ending.blames_host = seed % 3 == 0;
+    if (seed % 3 == 1) ending.limit.reset();
+    if (seed % 3 == 2) f.search.saturated.clients = 0;
+    f.search.conclusion = ending;
+    const auto servers = planned(f, server_line);
+    if (servers["servers"].is_null() || servers["servers"] == 1) continue;
+    ++bounds;
+    EXPECT_EQ(servers["is_upper_bound"], true) << seed;
+    EXPECT_GE(servers["servers"].get<double>() * system.server_limit_per_s, f.wanted_per_s) << seed;
+  }
+  EXPECT_GT(bounds, 200);
+}
+
+TEST(capacity_plan, counts_clusters_and_says_whether_the_number_is_measured) {
+  findings f = question(300'000, "uniform(1000000)", "1ms");
+  f.search = search_with_limit(f, 50'000);
+  const auto fix = [&f] { return answer_to(f).value_or(answer{}).fix; };
+  EXPECT_EQ(fix(), "Divide the keys among about 8 independent servers like this one.");
+  f.what.is_cluster = true;
+  f.search.saturated.limit = run::resource::load_generator;
+  EXPECT_THAT(fix(), testing::StartsWith("It takes at most 8 independent clusters like this one, "
+                                         "because one sustained 40,000/s. Measure on a quieter"));
+}
+
+// The hottest key of the job that tests the split is as busy as the plan says, and never less so.
+TEST(capacity_plan, tests_a_split_with_the_planned_load_on_each_key) {
+  int splits = 0;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    const findings f = random_system(seed).found;
+    const deployment d = size_deployment(f, f.wanted_per_s.value_or(0));
+    config::job job = config::parse_job(f.job, "test");
+    const testable_advice advice = advice_to_test(f, d, job);
+    if (advice.changes.empty()) continue;
+    ++splits;
+    for (const std::string& setting : advice.changes.front().settings)
+      config::apply_set(job, setting);
+    double hottest_per_s = 0;
+    for (const config::operation& o : config::operations_of(job))
+      hottest_per_s =
+          std::max(hottest_per_s, advice.rate_per_s * o.share * config::share_of_key(o.keys, 0));
+    EXPECT_GE(hottest_per_s, 0.95 * d.hottest_key_per_s / static_cast<double>(d.shards)) << seed;
+    EXPECT_LE(advice.rate_per_s, 1.1 * d.server_per_s) << seed;
+  }
+  EXPECT_GT(splits, 50);
 }
 
 TEST(capacity_plan, keeps_its_invariants_for_random_systems) {

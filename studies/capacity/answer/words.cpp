@@ -33,6 +33,10 @@ std::string key_choice_text(const config::key_choice& keys, const key_demand& de
 
 }  // namespace
 
+std::string followed_by(const std::string& first, const std::string& second) {
+  return first.empty() || second.empty() ? first + second : first + " " + second;
+}
+
 std::string seconds_text(double s) {
   return report::duration_text(std::llround(std::clamp(s, 0.0, 1e9) * 1e9));
 }

@@ -288,7 +288,7 @@ void study::find_server_rate() {
   const observation full = saturate(job, {.first = first, .most = most}, to.saturated);
   search(
       job, full.granted_per_s, {.budget_s = server_search_time(), .enough_per_s = enough_per_s},
-      [](bool) { return 0.0; }, to);
+      [this](bool) { return time_for_advice(); }, to);
   grown_(nullptr);
 }
 
@@ -391,7 +391,10 @@ void study::plan() {
     j.stop_duration = std::max<duration>(j.stop_duration, 2s);
     if (has_time_for(j)) renewing = run(j, "renewing leases");
   }
-  found_.plan = make_plan(found_, crowded_, renewing ? &*renewing : nullptr);
+  const observation* const renewals = renewing ? &*renewing : nullptr;
+  for (lower_rate_plan& lower : found_.lower_rates)
+    lower.plan = make_plan(asked_for(found_, lower.wanted_per_s), crowded_, renewals);
+  found_.plan = make_plan(found_, crowded_, renewals);
   grown_(nullptr);
 }
 

@@ -28,6 +28,7 @@ struct settings {
   bool sizes_backlog = true;
   duration cell{};  // length of each run of the sweep; calibration runs take half as long
   std::optional<double> wanted_per_s;  // nothing: the rate of a trace, or else the confirmed rate
+  std::vector<double> lower_per_s;     // further wanted rates, in rising order
   bool is_required = false;
   duration pause = usual_pause;  // the longest pause or failover that a holder has to survive
   bool sweeps = true;
@@ -74,6 +75,8 @@ class study {
   void find_rate();
   // Searches again without contention if the keys hide whether the server sustains the wanted rate.
   void find_server_rate();
+  // Runs the changes that the plan will recommend.
+  void test_advice();
   void plan();
   void sweep();
 
@@ -114,7 +117,20 @@ class study {
   double attempts_needed() const;
   void say(const std::string& sentence) const;
 
+  // study_advice.cpp
+  struct advice_run;
+  config::job advice_job(double rate_per_s) const;
+  std::optional<advice_run> run_advice(config::job job, double rate_per_s, what_if::trial& t);
+  void judge_advice(const std::vector<advice_run>& runs, advice_test& test) const;
+
   // study_budget.cpp
+  struct advice_schedule {
+    std::size_t rounds = 0;
+    bool is_compared = false;  // each round also has the unchanged job
+  };
+  advice_schedule advice_rounds(double rate_per_s, std::size_t changes) const;
+  double advice_run_s(double rate_per_s) const;
+  double time_for_advice() const;
   double left_s() const;
   bool has_time_for(const config::job& job) const;
   bool has_time_to_calibrate() const;

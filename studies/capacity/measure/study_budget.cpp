@@ -2,7 +2,8 @@
 //
 // The calibration comes first, and its runs are shorter if the budget is small. The first search
 // gets the rest, less what may be needed after it: a search without contention, the replay of a
-// trace, and one closing run. Starting and ending a run take time too, which the calibration shows.
+// trace, one closing run and a test of the advice. Starting and ending a run take time too, which
+// the calibration shows.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,6 +18,9 @@ namespace {
 
 constexpr double shortest_usual_search_s = 20;
 constexpr double server_search_share = 0.4;  // of the time that is left after the calibration
+constexpr double usual_advice_s = 45;
+// Besides its step, a run that tests the advice warms up and waits for its last reports.
+constexpr double around_advice_step_s = 1;
 
 bool may_need_server_search(const findings& f, double highest_per_s) {
   return f.wanted_per_s && keys_matter_at(f, std::min(*f.wanted_per_s, highest_per_s));
@@ -39,7 +43,7 @@ double study_time_s(const findings& f, const settings& s) {
   double all_s = to_seconds(s.budget);
   if (s.is_budget_total) return all_s;
   all_s += f.what.is_external ? 40 : 25;  // the calibration and the closing run
-  if (may_need_server_search(f, HUGE_VAL)) all_s += usual_server_search_s(s) + 10;
+  if (may_need_server_search(f, HUGE_VAL)) all_s += usual_server_search_s(s) + 10 + usual_advice_s;
   // A replay that fails is repeated at a lower rate.
   if (f.trace) all_s += 2.2 * (f.trace->to_s - f.trace->from_s);
   return all_s;
@@ -133,7 +137,42 @@ double study::time_after_first_search(bool may_miss_wanted) const {
     kept_s += std::min(server_search_share * (shared_s - replaying_s),
                        usual_server_search_s(settings_) + 10);
   }
-  return kept_s + replaying_s;
+  return kept_s + replaying_s + (may_miss_wanted ? time_for_advice() : 0);
+}
+
+// All rounds together have enough attempts for the percentiles, unless that takes too long.
+double study::advice_run_s(double rate_per_s) const {
+  constexpr double shortest_s = 1.5, longest_s = 10, fewest_holds = 20;
+  const double needed_s = attempts_needed() / rate_per_s / what_if::fewest_rounds;
+  return std::clamp(std::max(needed_s, fewest_holds * found_.demand.mean_hold_s), shortest_s,
+                    longest_s);
+}
+
+// The searches leave time for one run of each of two changes, if there may be any to test.
+double study::time_for_advice() const {
+  constexpr double most_of_budget = 0.2;
+  const full_load& full = found_.search.saturated;
+  const bool may_lack_clients = full.limit == run::resource::pool ||
+                                (full.limit == run::resource::clients && full.clients_are_fixed) ||
+                                full.has_shown(process_test::result::client_limits);
+  if (!found_.wanted_per_s || (!may_lack_clients && !may_need_server_search(found_, HUGE_VAL)))
+    return 0;
+  if (!settings_.is_budget_total)
+    return may_need_server_search(found_, HUGE_VAL) ? usual_advice_s : 0;
+  const double run_s = advice_run_s(*found_.wanted_per_s) + around_advice_step_s + run_overhead_s_;
+  return std::min(most_of_budget * total_s_, (may_lack_clients ? 1.5 : 2.5) * run_s);
+}
+
+// The unchanged job is overloaded, so its runs also wait for their last attempts to time out.
+study::advice_schedule study::advice_rounds(double rate_per_s, std::size_t changes) const {
+  const double run_s = advice_run_s(rate_per_s) + around_advice_step_s + run_overhead_s_;
+  const double round_s = static_cast<double>(changes) * run_s;
+  const double compared_s = what_if::fewest_rounds * (round_s + run_s + found_.wait_s);
+  if (compared_s <= left_s()) return {what_if::fewest_rounds, true};
+  const auto fitting = static_cast<std::size_t>(std::max(0.0, left_s() / round_s));
+  // Without --budget, the announced time is only an estimate.
+  return {settings_.is_budget_total ? std::min(fitting, what_if::fewest_rounds)
+                                    : what_if::fewest_rounds};
 }
 
 // The --budget that would leave `search_s` to a search which has just taken `searched_s`.

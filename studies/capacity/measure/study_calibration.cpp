@@ -251,6 +251,8 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
   to.per_s = granted_figure(*best);
   to.limit = best->limit;
   to.advice = best->advice;
+  to.cost = best->cost;
+  found_.what.is_cluster = found_.what.is_cluster || best->cost.nodes > 1;
   to.starved_gain = best->starved_gain;
   to.server_was_saturated = best->server_was_saturated;
   to.clients = job.clients_in_all();

@@ -82,6 +82,7 @@ findings first_findings(subject what, const config::job& job, const settings& s,
   f.what = std::move(what);
   f.objectives = s.objectives;
   f.wanted_per_s = s.wanted_per_s;
+  for (const double per_s : s.lower_per_s) f.lower_rates.push_back({per_s});
   f.is_required = s.is_required;
   f.pause_s = to_seconds(s.pause);
   f.wait_s = to_seconds(job.longest_wait());

@@ -9,45 +9,12 @@
 
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/answer/words.hpp"
-#include "studies/capacity/measure/step_meter.hpp"
+#include "studies/capacity/measure/single_step.hpp"
 #include "studies/capacity/measure/study.hpp"
 #include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 namespace {
-
-// Offers one rate for one step, and then waits for the attempts that remain.
-class single_step final : public run::pacer {
- public:
-  single_step(const probe& step, const std::vector<objective>& objectives, std::int64_t wait_ns)
-      : rate_per_s_(step.rate_per_s), wait_ns_(wait_ns), meter_(step, 0, objectives, wait_ns) {}
-
-  double warmup_rate() const override { return rate_per_s_; }
-
-  std::optional<double> rate(std::int64_t now_ns, bool idle) override {
-    constexpr std::int64_t reporting_delay_ns = 700'000'000;
-    if (!stopped_ns_) {
-      if (!meter_.is_over(now_ns)) return rate_per_s_;
-      meter_.stop(now_ns);
-      stopped_ns_ = now_ns;
-    }
-    if (now_ns - *stopped_ns_ < reporting_delay_ns + (idle ? 0 : wait_ns_)) return 0;
-    return std::nullopt;
-  }
-
-  void see(const run::finished_attempt& attempt) override { meter_.see(attempt); }
-  void see(const run::interval& measured, std::int64_t at_ns) override {
-    meter_.see(measured, at_ns);
-  }
-
-  const step_meter& meter() const { return meter_; }
-
- private:
-  double rate_per_s_;
-  std::int64_t wait_ns_;
-  step_meter meter_;
-  std::optional<std::int64_t> stopped_ns_;
-};
 
 // The next lower rate to try. The wanted rate is never skipped.
 double lower_rate(double rate_per_s, double wanted_per_s) {

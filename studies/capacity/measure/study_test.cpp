@@ -49,6 +49,7 @@ class a_study : public testing::Test {
     study all = make(s, job);
     all.find_rate();
     all.find_server_rate();
+    all.test_advice();
     all.plan();
     all.sweep();
   }
@@ -124,7 +125,7 @@ TEST_F(a_slow_server, tries_the_wanted_rate_first) {
 TEST_F(a_slow_server, is_the_limit_if_more_processes_gain_nothing) {
   EXPECT_THAT(ask(500),
               AllOf(StartsWith("NO server"), HasSubstr("200/s with 4 processes and 200/s with 8"),
-                    HasSubstr("among 4 independent")));
+                    HasSubstr("among about 4 independent")));
   EXPECT_EQ(found_.search.probes.front().what.rate_per_s, 500);
   simulation_.lacks_cores = true;
   EXPECT_THAT(ask(500), AllOf(StartsWith("UNKNOWN external_client"), HasSubstr("--agents")));
@@ -144,7 +145,8 @@ TEST_F(a_slow_server, gets_a_real_search_even_if_starting_used_up_the_budget) {
 TEST_F(a_slow_server, is_not_blamed_for_a_limit_of_each_process) {
   simulation_.process_per_s = 25;
   EXPECT_THAT(ask(150), AllOf(StartsWith("NO external_client"), HasSubstr("load.instances=8")));
-  EXPECT_EQ(line(found_, "servers like this one").value, "unknown");
+  EXPECT_EQ(line(found_, "servers like this one").data["is_upper_bound"], true);
+  EXPECT_EQ(line(found_, "test of the added processes").data["result"], "met");
 }
 
 TEST_F(a_slow_server, is_named_if_it_gets_slower) {
@@ -244,6 +246,46 @@ TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
   conduct(s);
   EXPECT_FALSE(found_.server_search);
   EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+}
+
+TEST_F(a_study, tests_the_split_that_it_recommends) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 300;
+  conduct(s);
+  EXPECT_THAT(line(found_, "test of the split").why, HasSubstr("raises TPS from"));
+  EXPECT_THAT(
+      answer_to(found_).value_or(answer{}).fix,
+      AllOf(StartsWith("More servers cannot help"), HasSubstr("the split met the objective")));
+  // The simulated lock ignores the job's hold time.
+  EXPECT_EQ(line(found_, "test of the shorter hold").data["result"], "missed");
+}
+
+TEST_F(a_slow_server, answers_several_rates_with_one_search) {
+  settings s = usual("p99<100ms");
+  s.sweeps = false;
+  s.wanted_per_s = 1000;
+  s.lower_per_s = {50, 500};
+  config::job job = open_job();
+  job.keys = *config::parse_key_choice("uniform(1000000)");
+  conduct(s, job);
+  EXPECT_THAT(shown_as("md", found_),
+              AllOf(HasSubstr("| 50.0/s | YES | 1 | 1 |"),
+                    testing::ContainsRegex(R"(500/s \| NO \| 1 \| (about|at most) [3-6] )")));
+  EXPECT_THAT(shown_as("csv", found_), HasSubstr("\ngrowth,"));
+  EXPECT_EQ(to_json(found_)["growth"].back()["answer"], to_json(found_)["answer"]);
+}
+
+// The simulated server sustains the objective up to 177/s, and the search stops short of that.
+TEST_F(a_slow_server, is_never_planned_with_too_few_servers) {
+  for (const double process_per_s : {10, 25, 40, 60}) {
+    simulation_.process_per_s = process_per_s;
+    simulation_.lacks_cores = true;
+    ask(2000);
+    const auto servers = line(found_, "servers like this one").data;
+    EXPECT_EQ(servers["is_upper_bound"], true) << process_per_s;
+    EXPECT_GE(servers["servers"].get<double>(), 2000.0 / 177) << process_per_s;
+  }
 }
 
 TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fails) {

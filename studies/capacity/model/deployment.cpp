@@ -115,6 +115,15 @@ void size_shards(const findings& f, deployment& d) {
   d.fitting_hold_s = std::max(0.0, d.fitting_hold_s - f.write_s);
 }
 
+// A rate that was confirmed far below the limit is no estimate of what a server sustains.
+bool has_measured_server(const search_findings& search, limit_cause cause) {
+  constexpr double least_share_of_limit = operating_share * operating_share;
+  return (cause == limit_cause::server || cause == limit_cause::connections) &&
+         !search.had_busy_host() && !search.saturated.server_lacked_core() &&
+         search.confirmed_per_s() >=
+             least_share_of_limit * search.limit().value_or(rate_interval{}).estimate;
+}
+
 void size_servers(const findings& f, deployment& d) {
   d.server_search = &f.search;
   d.server_per_s = f.search.confirmed_per_s().value_or(0);
@@ -134,17 +143,24 @@ void size_servers(const findings& f, deployment& d) {
     d.servers = 1;
     return;
   }
-  const bool is_server_limit =
-      d.server_cause == limit_cause::server || d.server_cause == limit_cause::connections;
-  if (!is_server_limit || !f.has_queue_model || !deciding.confirmed_per_s()) return;
+  if (!f.has_queue_model) return;
+  const bool is_measured = has_measured_server(deciding, d.server_cause);
   // A key lives on one server, so a server takes a whole number of busy keys.
   constexpr double keys_that_divide_evenly = 20;
   const double key_per_s = d.wanted_per_s * f.demand.hottest_share();
   if (const std::uint64_t parts = units_for(key_per_s, d.server_per_s); parts > d.shards) {
+    if (!is_measured) return;
     d.shards = parts;
     d.split_keys = busy_keys(f.demand, d.wanted_per_s, overhead_of(f));
     d.fitting_hold_s = 0;
     d.shards_are_measured = false;
+  }
+  double too_busy = 0;
+  for (const key_group& group : f.demand.groups)
+    too_busy += d.wanted_per_s * group.share > d.server_per_s ? group.keys : 0;
+  if (too_busy > static_cast<double>(d.split_keys)) {
+    if (!is_measured) return;
+    d.split_keys = static_cast<std::uint64_t>(too_busy);
   }
   const double part_per_s = key_per_s / static_cast<double>(d.shards);
   double usable_per_s = d.server_per_s;
@@ -152,6 +168,7 @@ void size_servers(const findings& f, deployment& d) {
     usable_per_s = part_per_s * std::floor((d.server_per_s / part_per_s) + 1e-6);
   }
   d.servers = units_for(d.wanted_per_s, usable_per_s);
+  d.is_upper_bound = !is_measured;
 }
 
 }  // namespace

@@ -55,8 +55,9 @@ struct deployment {
   const search_findings* server_search = nullptr;
   // Waiters that poll send more commands than the clients in a search without contention.
   double polling_cost = 1;
-  // Nothing unless one server is enough, or the server is known to be the limit.
+  // Nothing if no rate was confirmed, or if one key alone needs more than was confirmed.
   std::optional<std::uint64_t> servers;
+  bool is_upper_bound = false;  // the server's own limit was not measured, so fewer may do
   limit_cause server_cause = limit_cause::unknown;
 };
 

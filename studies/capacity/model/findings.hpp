@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/base/noise_thresholds.hpp"
+#include "harness/effects/effects.hpp"
 #include "harness/trace/summary.hpp"
 #include "studies/capacity/model/decline.hpp"
 #include "studies/capacity/model/instability.hpp"
@@ -34,6 +35,7 @@ struct subject {
   bool polls = false;           // waiters try again instead of being notified
   bool is_external = false;     // the client runs in processes of its own
   bool in_memory = false;       // no server: all measured time is the harness
+  bool is_cluster = false;      // the target has several nodes
   bool locks_rows = false;      // in the transaction that would write them
 };
 
@@ -146,7 +148,9 @@ struct full_load {
   bool refused_by_this_machine = false;
   double starved_gain = 1;  // as in an observation
   std::optional<process_test> more_processes;
+  cycle_cost cost;
 
+  bool server_lacked_core() const { return cost.lacked_core && !server_was_saturated; }
   bool has_shown(process_test::result r) const {
     return more_processes && more_processes->shows == r;
   }
@@ -178,6 +182,23 @@ struct search_findings {
   }
 };
 
+// Short runs of one recommended change, at the rate that one server would get.
+struct advice_test {
+  enum class result : std::uint8_t { met, missed, unclear, not_run };
+  stored::tried_change change;  // its effects are known only if the unchanged job ran as well
+  result shows = result::not_run;
+  double rate_per_s = 0;
+  std::string
+      detail{};  // a clause: the share of late requests, or why it is unclear or did not run
+  std::vector<std::string> runs{};
+};
+
+// A wanted rate below the highest one.
+struct lower_rate_plan {
+  double wanted_per_s = 0;
+  std::vector<plan_line> plan{};
+};
+
 // The study stopped before it was complete.
 struct early_end {
   std::string why;
@@ -187,10 +208,11 @@ struct early_end {
 struct findings {
   subject what;
   std::vector<objective> objectives;
-  std::optional<double> wanted_per_s;
-  bool is_required = false;  // any answer but YES fails the command
-  double pause_s = 0;        // the longest pause or failover that a holder has to survive
-  double wait_s = 0;         // the job's acquire timeout
+  std::optional<double> wanted_per_s;        // the highest
+  std::vector<lower_rate_plan> lower_rates;  // in rising order
+  bool is_required = false;                  // any answer but YES fails the command
+  double pause_s = 0;  // the longest pause or failover that a holder has to survive
+  double wait_s = 0;   // the job's acquire timeout
   std::vector<std::string> arguments;
   std::string job;       // YAML, as at the start of the search
   std::string workload;  // in words
@@ -221,6 +243,7 @@ struct findings {
   std::vector<comparison> model;
   std::vector<cell> cells;
   std::vector<scaling> scalings;
+  std::vector<advice_test> advice_tests;
   std::vector<plan_line> plan;
   std::vector<std::string> invalid_runs;  // apart from the searches, whose steps are judged singly
   std::vector<std::string> notes;         // sentences

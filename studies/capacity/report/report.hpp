@@ -13,7 +13,7 @@
 
 namespace lockmark::capacity {
 
-inline constexpr const char* schema_version = "1.7";
+inline constexpr const char* schema_version = "1.8";
 
 // One study, without the fields that study_json() takes from the runs.
 nlohmann::ordered_json to_json(const findings& r);

@@ -8,13 +8,14 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
 std::string brief_plan_value(const saved_plan_line& line) {
-  std::string value = with_grouped_digits(line.value);
+  std::string value = plan_value(line);
   const auto& data = line.data;
   if (!data.measured) return value + " (calculated)";
   if (data.lease_s && data.pause_s) {
@@ -31,7 +32,9 @@ report::sheet_section brief_plan(const saved_study& study, bool is_table) {
     const std::string name = plan_name(line);
     if (name == "wanted rate") {
       title += " for " + brief_plan_value(line);
-    } else if (name != "server commands per second" && name != "headroom") {
+    } else if (name != "server commands per second" && name != "headroom" &&
+               line.data.result.empty() &&
+               (name != cost_line_name || line.data.server_cpu_ns_per_cycle)) {
       rows.push_back({{name}, {brief_plan_value(line)}});
     }
   }
@@ -139,7 +142,9 @@ void add_brief_notes(const study_list& studies, report::sheet& to) {
 void fill_brief_study(const saved_study& study, report::sheet& to) {
   // The command describes a trace before it starts.
   const std::ptrdiff_t most_lines = study.trace.rate_per_s ? 15 : 19;
-  to.sections = {brief_plan(study, true), brief_sweep(study), {}};
+  report::sheet_section growth;
+  if (!study.growth.empty()) growth.add_table(growth_table(study, false));
+  to.sections = {brief_plan(study, true), growth, brief_sweep(study), {}};
   if (!workload_of(study).empty()) to.sections.back().add({workload_of(study)});
   add_brief_answer(study, to);
   add_brief_notes({study}, to);

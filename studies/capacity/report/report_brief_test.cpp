@@ -50,8 +50,9 @@ TEST(capacity_brief, ends_with_the_answer_its_reason_and_the_next_step) {
             Not(HasSubstr("Next:"))));
   EXPECT_THAT(
       screen_with({searched_for(20'000)}),
-      AllOf(HasSubstr("\n\nNO: "),
-            EndsWith("\nNext: Divide the keys among 3 independent servers like this one.\n")));
+      AllOf(
+          HasSubstr("\n\nNO: "),
+          EndsWith("\nNext: Divide the keys among about 3 independent servers like this one.\n")));
   EXPECT_THAT(screen_with({searched_for(9000)}), HasSubstr("\n\nUNKNOWN: "));
 }
 

@@ -12,6 +12,7 @@
 #include "harness/report/verdict_view.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
+#include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_ledger.hpp"
 #include "studies/capacity/report/report_pages.hpp"
 #include "studies/capacity/report/report_summary.hpp"
@@ -24,11 +25,6 @@ std::string row_label(const study_list& studies, const saved_study& study) {
   std::string label = label_of(study);
   if (std::ranges::count(studies, label, label_of) == 1) return label;
   return study.name + " on " + study.target;
-}
-
-saved_plan_line::values plan_data(const saved_study& study, const char* line_name) {
-  const auto line = std::ranges::find(study.plan, line_name, &saved_plan_line::name);
-  return line == study.plan.end() ? saved_plan_line::values{} : line->data;
 }
 
 // "YES for a. NO for b and c."
@@ -121,11 +117,18 @@ report::sheet_table comparison_table(const study_list& studies) {
     if (!has_question) continue;
     const report::tone shade = report::tone_of(verdicts::conclude(ledger_of(study, studies)));
     cells.insert(cells.begin() + 1, {study.answer.verdict, shade, study.answer.verdict});
-    cells.push_back({report::shown(plan_data(study, "shards of the lock").shards, "-")});
-    const saved_plan_line::values plan = plan_data(study, "servers like this one");
-    const bool is_bound = plan.confirmed_server_per_s && plan.servers.is_null();
+    cells.push_back({report::shown(line_named(study.plan, shards_line_name).data.shards, "-")});
+    const saved_plan_line servers = line_named(study.plan, servers_line_name);
+    const saved_plan_line::values& plan = servers.data;
+    const bool is_bound =
+        plan.confirmed_server_per_s && (plan.servers.is_null() || plan.is_upper_bound);
     cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(plan.confirmed_server_per_s)});
-    cells.push_back({report::shown(plan.servers, "-")});
+    const bool counts_clusters = plan.unit == "cluster" && plan.servers.is_number();
+    cells.push_back({plan.servers.is_null()
+                         ? "-"
+                         : plan_value(servers) + (!counts_clusters    ? ""
+                                                  : plan.servers == 1 ? " cluster"
+                                                                      : " clusters")});
   }
   return table;
 }
@@ -165,7 +168,10 @@ void fill_brief_comparison(const study_list& studies, report::sheet& to) {
         fmt::format("The worst {} of {} locks (--verbose has all)", most_rows, sorted.size());
     table.rows.resize(most_rows);
   }
+  std::vector<std::string> labels;
+  for (const auto& cells : table.rows) labels.push_back(cells.front().text);
   to.add_section().add_table(std::move(table));
+  if (!worst.growth.empty()) to.add_section().add_table(growth_comparison(sorted, labels));
   to.add_section().add({workload_of(worst)});
   if (has_question) {
     add_common_answer(studies, to);

@@ -41,7 +41,7 @@ TEST(capacity_comparison, has_one_row_and_one_curve_for_each_study) {
                           Not(testing::ContainsRegex("[^\n]{81}"))));
   EXPECT_THAT(report::render(result, "md"),
               AllOf(HasSubstr("| fast/lock on server | **YES** | 8,000/s |"),
-                    HasSubstr("| server | 1 | 400/s | 5 |")));
+                    HasSubstr("| server | 1 | 400/s | about 5 |")));
   EXPECT_THAT(report::render(result, "html"),
               AllOf(HasSubstr("verdict doubtful"), Not(HasSubstr("<b>slow"))));
   EXPECT_THAT(report::render(result, "csv"), AllOf(HasSubstr(",YES,"), HasSubstr(",NO,")));

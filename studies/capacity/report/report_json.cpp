@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "studies/capacity/answer/answer.hpp"
+#include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/report/report.hpp"
 
@@ -272,6 +273,19 @@ json plan_json(const std::vector<plan_line>& plan) {
   return all;
 }
 
+json growth_json(const findings& r) {
+  json all = json::array();
+  const auto add = [&all](const findings& asked, const std::vector<plan_line>& plan) {
+    all.push_back({{"wanted_per_s", optional_json(asked.wanted_per_s)},
+                   {"answer", answer_json(answer_to(asked))},
+                   {"plan", plan_json(plan)}});
+  };
+  for (const lower_rate_plan& lower : r.lower_rates)
+    add(asked_for(r, lower.wanted_per_s), lower.plan);
+  if (!all.empty()) add(r, r.plan);
+  return all;
+}
+
 }  // namespace
 
 json to_json(const findings& r) {
@@ -314,6 +328,7 @@ json to_json(const findings& r) {
   j["scaling"] = json::array();
   for (const scaling& s : r.scalings) j["scaling"].push_back(scaling_json(s));
   j["plan"] = plan_json(r.plan);
+  j["growth"] = growth_json(r);
   j["invalid_runs"] = r.invalid_runs;
   j["notes"] = r.notes;
   return j;

@@ -95,7 +95,7 @@ void check_fields(const json& content, const std::string& file) {
   }
 }
 
-// `kind` is "result", "step", "server_step" or "sweep". `values` has the columns that apply to it.
+// `kind` is "result", "growth", "step", "server_step" or "sweep". `values` has its own columns.
 record study_record(const saved_study& study, const char* kind, const record& values) {
   record fields{{"kind", kind},
                 {"lock", study.lock},
@@ -114,7 +114,20 @@ record study_record(const saved_study& study, const char* kind, const record& va
        "late_share", "runs"});
   report::append_fields(report::provenance_fields(study.origin), fields);
   add({"answer", "wanted_per_s", "limit_low_per_s", "limited_by", "shards", "servers"});
+  add({"servers_is_upper_bound", "servers_unit", "server_cpu_ns_per_cycle"});
   return fields;
+}
+
+void add_plan_fields(const std::vector<saved_plan_line>& plan, record& to) {
+  for (const saved_plan_line& line : plan) {
+    if (line.data.shards.is_number()) to.emplace_back("shards", line.data.shards);
+    if (line.data.server_cpu_ns_per_cycle)
+      to.emplace_back("server_cpu_ns_per_cycle", encode(line.data.server_cpu_ns_per_cycle));
+    if (!line.data.servers.is_number()) continue;
+    to.insert(to.end(), {{"servers", line.data.servers},
+                         {"servers_is_upper_bound", line.data.is_upper_bound},
+                         {"servers_unit", line.data.unit}});
+  }
 }
 
 record result_record(const saved_study& study) {
@@ -131,10 +144,7 @@ record result_record(const saved_study& study) {
                 {"wanted_per_s", encode(study.wanted_per_s)},
                 {"limit_low_per_s", encode(study.limit_per_s.low)},
                 {"limited_by", study.limited_by}};
-  for (const saved_plan_line& line : study.plan) {
-    if (line.data.shards.is_number()) result.emplace_back("shards", line.data.shards);
-    if (line.data.servers.is_number()) result.emplace_back("servers", line.data.servers);
-  }
+  add_plan_fields(study.plan, result);
   return study_record(study, "result", result);
 }
 
@@ -161,6 +171,11 @@ void add_step_records(const saved_study& study, const saved_search& search, cons
 
 void add_records(const saved_study& study, std::vector<record>& records) {
   records.push_back(result_record(study));
+  for (const saved_growth& rate : study.growth) {
+    record values{{"answer", rate.answer.verdict}, {"wanted_per_s", encode(rate.wanted_per_s)}};
+    add_plan_fields(rate.plan, values);
+    records.push_back(study_record(study, "growth", values));
+  }
   add_step_records(study, study, "step", records);
   if (study.server_search) add_step_records(study, *study.server_search, "server_step", records);
   for (const saved_cell& cell : study.sweep) {

@@ -12,6 +12,7 @@
 #include "harness/report/text/text.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
+#include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 #include "studies/capacity/report/saved_study.hpp"
 #include "studies/capacity/search/objective.hpp"
@@ -96,6 +97,7 @@ class study_page {
 
   void add_details() {
     add_sweep();
+    add_table("Growth", growth_table(study_, !is_terminal_), false);
     add_plan();
     add_hottest_keys();
     if (!is_terminal_) {
@@ -145,7 +147,7 @@ class study_page {
     }
     std::vector<std::string> runs;
     for (const saved_plan_line& line : study_.plan) {
-      const std::string value = with_grouped_digits(line.value);
+      const std::string value = plan_value(line);
       cell_list& cells = table.rows.emplace_back();
       cells.push_back({plan_name(line)});
       if (is_terminal_) {

@@ -147,7 +147,14 @@ std::vector<std::string> summary_of(const saved_study& study, bool is_brief) {
 }
 
 std::string plan_name(const saved_plan_line& line) {
+  if (line.data.unit == "cluster") return "clusters like this one";
   return line.name == "distance from the edge" ? "headroom" : line.name;
+}
+
+std::string plan_value(const saved_plan_line& line) {
+  const bool are_several = line.data.servers.is_number() && line.data.servers != 1;
+  const char* const kind = line.data.is_upper_bound ? "at most " : are_several ? "about " : "";
+  return line.value.empty() ? "-" : kind + with_grouped_digits(line.value);
 }
 
 bool is_from_invalid_run(const saved_study& study, const saved_figure& figure) {

@@ -24,6 +24,8 @@ std::vector<std::string> summary_of(const saved_study& study, bool is_brief = fa
 
 // Scripts look plan lines up by their names in the JSON report, so only the display differs.
 std::string plan_name(const saved_plan_line& line);
+// With "about" or "at most" before a number of servers, and "-" for an empty line.
+std::string plan_value(const saved_plan_line& line);
 bool is_from_invalid_run(const saved_study& study, const saved_figure& figure);
 
 // Adds the first paragraph of an answer in the color of the page. On a page and in the brief form,

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "harness/base/lists.hpp"
@@ -16,6 +17,11 @@ saved_study load_study(const json& content) {
   static_cast<saved_search&>(study) = stored::decode<saved_search>(content);
   study.origin = stored::decode<report::provenance>(content);
   return study;
+}
+
+saved_plan_line line_named(const std::vector<saved_plan_line>& plan, std::string_view name) {
+  const auto line = std::ranges::find(plan, name, &saved_plan_line::name);
+  return line == plan.end() ? saved_plan_line{} : *line;
 }
 
 std::string as_time(const number& s) {

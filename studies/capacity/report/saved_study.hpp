@@ -110,12 +110,31 @@ struct saved_plan_line {
   std::string name, value, range, why;
   std::vector<std::string> runs;
   struct values {
-    bool measured = true;
-    number lease_s, pause_s, confirmed_server_per_s;
+    bool measured = true, is_upper_bound = false;
+    number lease_s, pause_s, confirmed_server_per_s, server_cpu_ns_per_cycle,
+        busiest_node_cpu_ns_per_cycle, cycles_per_s;
     json shards, servers;
-    LOCKMARK_FIELDS(measured, lease_s, pause_s, confirmed_server_per_s, shards, servers)
+    std::string unit, result, connections;
+    LOCKMARK_FIELDS(measured, is_upper_bound, lease_s, pause_s, confirmed_server_per_s,
+                    server_cpu_ns_per_cycle, busiest_node_cpu_ns_per_cycle, cycles_per_s, shards,
+                    servers, unit, result, connections)
   } data;
   LOCKMARK_FIELDS(name, value, range, why, runs, data)
+};
+
+inline constexpr const char* shards_line_name = "shards of the lock";
+inline constexpr const char* servers_line_name = "servers like this one";
+inline constexpr const char* cost_line_name = "server CPU per cycle";
+
+// An empty line if the plan has none of this name.
+saved_plan_line line_named(const std::vector<saved_plan_line>& plan, std::string_view name);
+
+// One of several wanted rates.
+struct saved_growth {
+  number wanted_per_s;
+  saved_answer answer;
+  std::vector<saved_plan_line> plan;
+  LOCKMARK_FIELDS(wanted_per_s, answer, plan)
 };
 
 // The fields of the first search are at the top level of the study.
@@ -153,12 +172,13 @@ struct saved_study : saved_search {
   std::vector<saved_cell> sweep;
   std::vector<saved_scaling> scaling;
   std::vector<saved_plan_line> plan;
+  std::vector<saved_growth> growth;
   stored::conclusion_section lock_checks;
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): load_study() decodes the base
   LOCKMARK_FIELDS(lock, name, topology, target, scenario, workload, job, objectives, invalid_runs,
                   notes, answer, unconfirmed, wanted_per_s, required, optimistic, fair, complete,
                   basics, trace, ended_early, lock_failure, server_search, model, sweep, scaling,
-                  plan, lock_checks)
+                  plan, growth, lock_checks)
 
   report::provenance origin;
 

@@ -23,6 +23,17 @@ struct storage_growth {
   std::string run;
 };
 
+// The servers' CPU time per cycle.
+struct cycle_cost {
+  std::optional<double> ns{};
+  std::optional<double> busiest_node_ns{};
+  double cycles_per_s = 0;
+  std::string connections{};
+  std::uint64_t nodes = 0;
+  bool lacked_core = false;  // a local server often waited for one
+  std::string text{};        // with its rate, or why it is unknown; empty without a server
+};
+
 struct observation {
   double write_s = 0;  // the median time to read, write and commit; 0 if the job does not write
   std::string run;     // name of its folder
@@ -52,6 +63,7 @@ struct observation {
   std::vector<std::string> reasons;
   double starved_gain = 1;  // by this factor, other programs may have lowered the throughput
   std::optional<storage_growth> storage;
+  cycle_cost cost;
 };
 
 // A number, its interval (95 % unless stated otherwise), and the runs it rests on.
