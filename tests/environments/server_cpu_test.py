@@ -27,8 +27,8 @@ def cpu_seconds(pid):
 
 
 class Measured(Case):
-    def measure(self, target, *options):
-        done = self.call("run", *LOAD, "--duration", "2s", "--on", target, "--out", "out", *options)
+    def measure(self, target):
+        done = self.call("run", *LOAD, "--duration", "3s", "--on", target, "--out", "out")
         return self.runs("out")[-1], done.text
 
     def compare_with_proc(self, topology, by_url, seconds=4):
@@ -70,8 +70,8 @@ class Quick(Measured):
 
     def test_a_cluster_has_the_sum_and_its_busiest_node(self):
         with Servers("etcd-3") as servers:
-            run, _ = self.measure(servers.url, "--duration", "3s")
-            alone, text = self.measure(f"etcd://127.0.0.1:{servers.port}", "--duration", "3s")
+            run, _ = self.measure(servers.url)
+            alone, text = self.measure(f"etcd://127.0.0.1:{servers.port}")
         self.assertEqual(run["server_cpu"]["nodes"], 3)
         self.assertTrue(1 < run["server_cpu_ns_per_cycle"] / run["server_cpu"]["busiest_node_ns_per_cycle"] <= 3)
         self.assertIsNone(alone["server_cpu_ns_per_cycle"])

@@ -58,6 +58,8 @@ std::vector<overview_column> columns_for(const std::vector<row_refs>& locks, boo
   for (overview_column c : overview_columns) {
     if (is_brief && c.scenario == hot_key_scenario) c.group = "hot key";
     if (is_brief && c.metric.empty() && std::ranges::any_of(locks, has_long_name)) c.head = "@";
+    if (is_brief && c.metric == "server_cpu" && std::ranges::any_of(locks, has_long_name))
+      c.head = "CPU";
     if (c.metric == "server_cpu" && std::ranges::none_of(peaks, has_cost)) continue;
     if (!c.metric.empty() || has_search(peaks)) columns.push_back(c);
   }
