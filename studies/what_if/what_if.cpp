@@ -14,6 +14,7 @@
 #include "harness/trace/spool.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "runner/execution/traces.hpp"
+#include "studies/what_if/reliefs.hpp"
 
 namespace lockmark::what_if {
 namespace {

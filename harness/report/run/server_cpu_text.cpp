@@ -17,14 +17,14 @@ std::string connection_mode_text(const std::string& mode) {
 
 std::string server_cpu_text(const stored::run_record& run) {
   const stored::server_cpu_section& cpu = run.server_cpu;
-  const std::string unknown = cpu.unknown ? "unknown, because " + text_of(*cpu.unknown) : "";
+  std::string unknown = cpu.unknown ? "unknown, because " + text_of(*cpu.unknown) : "";
   if (!cpu.busiest_node_ns_per_cycle) return unknown;
   const std::string load = fmt::format("per cycle at {}/s, with {}", rate_text(cpu.cycles_per_s),
                                        connection_mode_text(cpu.connections));
-  const std::string busiest = ns_text(*cpu.busiest_node_ns_per_cycle);
+  const std::string busiest = ns_text(cpu.busiest_node_ns_per_cycle);
   if (!run.server_cpu_ns_per_cycle)
     return fmt::format("{} {}, on {}; the sum is {}", busiest, load, cpu.busiest_node, unknown);
-  const std::string all = fmt::format("{} {}", ns_text(*run.server_cpu_ns_per_cycle), load);
+  std::string all = fmt::format("{} {}", ns_text(run.server_cpu_ns_per_cycle), load);
   if (cpu.nodes <= 1) return all;
   return fmt::format("{}, on {} nodes; {} on the busiest, {}", all, cpu.nodes, busiest,
                      cpu.busiest_node);

@@ -171,7 +171,7 @@ std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
 }
 
 std::string how_to_tighten(const findings& f, const deployment& d) {
-  const std::string fix = fix_for(f, d.server_cause, d.wanted_per_s);
+  std::string fix = fix_for(f, d.server_cause, d.wanted_per_s);
   if (!fix.empty()) return fix;
   return d.server_search->had_busy_host() || d.server_search->saturated.server_lacked_core()
              ? quieter_host

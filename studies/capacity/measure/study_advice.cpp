@@ -123,6 +123,7 @@ void study::test_advice() {
                                : rounds == 0 ? "it needs a longer --budget"
                                              : "";
   std::vector<what_if::trial> trials;
+  trials.reserve(changes.size());
   for (const what_if::relief& change : changes)
     trials.push_back({.change = change, .failure = obstacle});
   what_if::trial unchanged{{"", "unchanged", {}}};

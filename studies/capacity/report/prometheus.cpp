@@ -61,16 +61,15 @@ void add_rates(const saved_search& found, const char* search, family_builder& ou
           limit.high.value_or(limit.value ? infinity : unknown));
 }
 
-void add_plan(const saved_study& study, family_builder& out) {
+void add_server_cost(const saved_study& study, family_builder& out) {
   const auto cost = capacity::line_named(study.plan, capacity::cost_line_name).data;
-  if (cost.server_cpu_ns_per_cycle) {
-    out.gauge("lockmark_capacity_server_cpu_seconds_per_cycle",
-              "CPU time of the servers per cycle at full load.");
-    out.add({}, *cost.server_cpu_ns_per_cycle / 1e9);
-    out.gauge("lockmark_capacity_full_load_per_second",
-              "Rate at which that CPU time was measured.");
-    out.add({}, cost.cycles_per_s.value_or(0));
-  }
+  const double unknown = std::nan("");
+  out.gauge("lockmark_capacity_server_cpu_seconds_per_cycle",
+            "CPU time of the servers per cycle at full load, or NaN.");
+  out.add({}, cost.server_cpu_ns_per_cycle.value_or(unknown) / 1e9);
+  out.gauge("lockmark_capacity_full_load_per_second",
+            "Rate at which that CPU time was measured, or NaN.");
+  out.add({}, cost.cycles_per_s.value_or(unknown));
 }
 
 void add_study(const saved_study& study, const std::string& name, family_builder& out) {
@@ -84,7 +83,7 @@ void add_study(const saved_study& study, const std::string& name, family_builder
     out.gauge("lockmark_capacity_wanted_per_second", "The wanted rate.");
     out.add({}, study.wanted_per_s.value_or(0));
   }
-  add_plan(study, out);
+  add_server_cost(study, out);
   const std::string& failure = study.lock_failure.type;
   out.gauge("lockmark_capacity_verdict",
             "Failure of the lock during the study: 0 none, 3 STUCK, 4 NOT HELD.");

@@ -169,6 +169,7 @@ void fill_brief_comparison(const study_list& studies, report::sheet& to) {
     table.rows.resize(most_rows);
   }
   std::vector<std::string> labels;
+  labels.reserve(table.rows.size());
   for (const auto& cells : table.rows) labels.push_back(cells.front().text);
   to.add_section().add_table(std::move(table));
   if (!worst.growth.empty()) to.add_section().add_table(growth_comparison(sorted, labels));
