@@ -8,6 +8,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/run/client_demand.hpp"
 #include "studies/capacity/answer/advice.hpp"
+#include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/single_step.hpp"
 #include "studies/capacity/measure/study.hpp"
@@ -129,6 +130,8 @@ void study::test_advice() {
   what_if::trial unchanged{{"", "unchanged", {}}};
   std::vector<std::vector<advice_run>> runs(trials.size());
   if (trials.front().failure.empty()) {
+    found_.plan = make_plan(found_, crowded_, nullptr);  // in case the study is interrupted
+    grown_(nullptr);
     say(fmt::format("Testing the advice at {}.", per_second_text(rate_per_s)));
     const config::job job = advice_job(rate_per_s);
     for (std::size_t round = 0; round < rounds; ++round) {
