@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <utility>
 
 // Oracle's library has a header of the same name. MariaDB's also defines MYSQL_VERSION_ID, so its
 // own macro is tested.
@@ -78,7 +80,10 @@ class host_argument {
   std::string text_;  // never reallocated while the library points to it
 };
 
+enum class query_step : std::uint8_t { sending, sent, reading };
+
 struct mariadb_state final : client_state {
+  query_step query = query_step::sending;
   MYSQL* logged_in = nullptr;
   int refused = 0;  // what the query's call returned
   int wanted = 0;   // events that the library waits for; 0: its call has ended
@@ -114,6 +119,23 @@ struct mariadb_state final : client_state {
     if (with_tls) ERR_clear_error();
   }
 
+  // Reading starts only when the socket is readable. mysql_real_query() would try it at once, which
+  // costs a system call that nearly always fails.
+  void after_sending(int events) {
+    query = events == 0 && refused == 0 ? query_step::sent : query_step::sending;
+    wanted = query == query_step::sent ? MYSQL_WAIT_READ : events;
+  }
+
+  void continue_query(int happened) {
+    if (query == query_step::sending)
+      return after_sending(mysql_send_query_cont(&refused, library, happened));
+    my_bool failed = 0;
+    wanted = std::exchange(query, query_step::reading) == query_step::sent
+                 ? mysql_read_query_result_start(&failed, library)
+                 : mysql_read_query_result_cont(&failed, library, happened);
+    refused = failed != 0 ? 1 : 0;
+  }
+
   void step(int happened) {
     forget_tls_errors();
     switch (now) {
@@ -124,7 +146,7 @@ struct mariadb_state final : client_state {
         wanted = tls.step(go_on, happened);
         break;
       }
-      case call::query: wanted = mysql_real_query_cont(&refused, library, happened); break;
+      case call::query: continue_query(happened); break;
       case call::fetch: wanted = mysql_fetch_row_cont(&row, result, happened); break;
       case call::none: break;
     }
@@ -196,7 +218,7 @@ awaited client::query(std::string_view sql) {
   mariadb_state& s = own(*state_);
   s.now = client_state::call::query;
   s.forget_tls_errors();
-  s.wanted = mysql_real_query_start(&s.refused, s.library, sql.data(), sql.size());
+  s.after_sending(mysql_send_query_start(&s.refused, s.library, sql.data(), sql.size()));
   return s.need();
 }
 
