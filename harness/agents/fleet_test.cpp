@@ -5,6 +5,7 @@
 #include "harness/agents/findings_codec.hpp"
 #include "harness/agents/local_check.hpp"
 #include "harness/agents/testing/test_simulated_fleet.hpp"
+#include "harness/check/merge.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::agents {
@@ -13,7 +14,9 @@ namespace {
 class overloaded_fleet : public testing::Test {
  protected:
   run::findings run_load(std::int64_t breaks_every, duration for_1024_events) {
-    const auto now = [this, for_1024_events] { return now_ += for_1024_events; };
+    // The reader looks at the clock whenever it can pause.
+    const duration step = for_1024_events * check::merger::events_between_pauses / 1024;
+    const auto now = [this, step] { return now_ += step; };
     fleet = std::make_unique<simulated_fleet>(
         memory::kinds().front(), workloads::mutex(),
         simulated_fleet::load{4, 50'000, 2000, breaks_every},

@@ -14,7 +14,7 @@ namespace lockmark::check {
 
 class merger {
  public:
-  static constexpr std::size_t events_between_pauses = 1024;
+  static constexpr std::size_t events_between_pauses = 64;
 
   // The journals must outlive this.
   explicit merger(const std::vector<journal*>& sources) : heads_(sources.size()) {

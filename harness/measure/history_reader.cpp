@@ -1,6 +1,7 @@
 #include "harness/measure/history_reader.hpp"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace lockmark::run {
@@ -11,6 +12,9 @@ constexpr duration longest_checker_lag = std::chrono::seconds{2};
 // A source that has reported nothing for this long is paused or lost, and not merely the slowest.
 constexpr duration source_silent_after = std::chrono::seconds{1};
 constexpr std::size_t backlog_samples = 2048;
+// With few cores, a long read delays a load thread or a local server. From this length on, a
+// checker that is not behind offers them its core whenever it can pause.
+constexpr duration yield_after = std::chrono::microseconds{500};
 
 }  // namespace
 
@@ -35,7 +39,11 @@ void history_reader::read() {
   if (!limits_.now) return merger_.drain(see);
   const time_point started = limits_.now();
   const std::int64_t cpu_before_ns = thread_cpu_ns();
-  behind_ = !merger_.drain(see, [&] { return limits_.now() - started >= limits_.slice; });
+  behind_ = !merger_.drain(see, [&] {
+    const duration took = limits_.now() - started;
+    if (!behind_ && took >= yield_after) std::this_thread::yield();
+    return took >= limits_.slice;
+  });
   if (advanced) {
     cpu_ns_ += thread_cpu_ns() - cpu_before_ns;
     advanced_at_ = started;
