@@ -19,10 +19,13 @@ struct overview_column {
   std::string_view head{};                   // empty: the metric's own heading
 };
 
+// The success rates of a failing lock stay longer than any optional column but the CPU time.
+constexpr int failing_success_order = 5;
+
 constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
     overview_column{"many keys", peak_scenario, "", 3, "clients"},
-    overview_column{"many keys", peak_scenario, "server_cpu", 5},
+    overview_column{"many keys", peak_scenario, "server_cpu", failing_success_order + 1},
     overview_column{"1 client", latency_scenario, "p50", 4},
     overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
@@ -164,6 +167,7 @@ void add_overview(const comparison& c, layout_parts& to) {
   to.title = translated("Lock comparison", to.in);
   to.tables = {overview_table(locks, found, to)};
   to.sources = locks;
+  to.lone_failure_order = failing_success_order;
   found.add_notes(to);
   if (!to.is_brief) add_unknown_costs(column_of(locks, peak_scenario), to);
   to.charts = {overview_chart(locks, found, false, to.in),

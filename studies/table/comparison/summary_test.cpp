@@ -78,6 +78,21 @@ TEST(brief_table, has_room_for_the_clients_and_the_marks) {
               "* reimplemented. P: pipelined. D: synced to disk. >=: the server may do more.\n")));
 }
 
+TEST(brief_table, keeps_the_cpu_time_if_one_lock_times_out) {
+  comparison c = ten_locks();
+  for (row& r : c.rows) {
+    if (r.scenario != peak_scenario) continue;
+    r["server_cpu"] = {86'500};
+    r.syncs_to_disk = r.lock.starts_with("mysql");
+    r.mark_low_peak({"peak_external_client", {}});
+  }
+  c.rows[11]["success_rate"] = {0.95};
+  EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nmysql/optimistic_version D [^\n]* 86.5 us "),
+                                   HasSubstr("Lowest success rate: 95.0 % (redis/redisson)")));
+  c.rows[8]["success_rate"] = {0.97};
+  EXPECT_THAT(one_screen(c), ContainsRegex("\nlock [^\n]* success rate"));
+}
+
 TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
   comparison c = ten_locks();
   for (row& r : c.rows) {

@@ -26,6 +26,8 @@ struct layout_parts {
   std::string title{};
   std::vector<sheet_table> tables{};
   std::vector<row_refs> sources{};  // for each row of the first table, if `is_brief`
+  // The drop order of the success rates if only one row often fails. A note can replace them then.
+  int lone_failure_order = 0;
   std::vector<std::string> notes{};
   std::vector<sheet_table> verdict_tables{};  // follow the notes, and are also shown with --wide
   std::vector<sheet_chart> charts{};

@@ -273,8 +273,9 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
   if (rows.empty()) return;
   sheet_table table = parts.tables.at(0);
   const std::string success = metric_heading("success_rate", to.in);
+  const auto failing = std::ranges::count_if(rows, often_fails);
   for (sheet_column& c : table.columns) {
-    if (c.name == success && std::ranges::any_of(rows, often_fails)) c.drop_order = 0;
+    if (c.name == success && failing > 0) c.drop_order = failing > 1 ? 0 : parts.lone_failure_order;
   }
   drop_columns_to_fit(table, to.width);
   sheet_section& section = to.add_section();
