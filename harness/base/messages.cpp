@@ -315,6 +315,8 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"table_cpu_unknown",
              "the CPU time per cycle of {} is unknown, because {}",
              "{} 的每周期 CPU 时间未知：{}"},
+    sentence{"peak_machine_cpu", "lockmark and the server used {} % of this machine's cores",
+             "lockmark 和服务器占用了本机 {} % 的核心", finding_type::low_peak},
     sentence{"peak_server_lacked_core",
              "the server waited for a core for {} % of the time in which it had work",
              "服务器有工作可做时，{} % 的时间在等待 CPU",

@@ -14,7 +14,6 @@ namespace {
 // Proposals, not norms: chosen so that a run on an idle machine passes all of them.
 constexpr double most_busy_worker = 0.8;
 constexpr double most_process_cpu = 0.8;
-constexpr double full_machine_share = 0.75;
 constexpr double least_achieved = 0.99;
 constexpr double most_of_floor = 0.5;
 // A machine on which something waits for a core so often is short of them.

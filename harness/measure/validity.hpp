@@ -95,6 +95,8 @@ struct validity {
 
 validity judge(const self_measurement& m, noise::evidence seen = {});
 
+// From this share of its cores on, a machine is busy enough to limit the run.
+inline constexpr double full_machine_share = 0.75;
 // Whether the run's own processes, including its local servers, kept this machine's cores busy.
 bool fills_machine(const self_measurement& m);
 // Whether more than these processes would have found no idle core.

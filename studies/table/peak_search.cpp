@@ -8,6 +8,7 @@
 #include "drivers/backends.hpp"
 #include "harness/base/invariant.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/measure/validity.hpp"
 #include "harness/result/cause.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "studies/table/rows/findings.hpp"
@@ -168,6 +169,8 @@ std::optional<message> doubt_about_peak(const report::row& peak,
     return because("peak_scarce_cores", busy.scarce_cores);
   if (busy.server_core_wait > 1 - run::saturated_cpu_share)
     return because("peak_server_lacked_core", busy.server_core_wait);
+  if (busy.machine_cpu >= run::full_machine_share)
+    return because("peak_machine_cpu", busy.machine_cpu);
   const double queued = std::max(busy.client_queues, beyond.client_queues);
   if (queued > run::notable_queue_share) return because("peak_client_queues", queued);
   return std::nullopt;

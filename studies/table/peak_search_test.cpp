@@ -61,10 +61,11 @@ TEST(peak_search, calls_a_peak_plain_only_if_the_server_was_the_limit) {
   EXPECT_FALSE(doubt_about_peak(level));
   EXPECT_TRUE(doubt_about_peak(level, {.client_queues = 0.7}));
   using report::utilization;
-  for (const auto part : {&utilization::load_thread, &utilization::scarce_cores,
-                          &utilization::client_queues, &utilization::server_core_wait}) {
+  for (const auto part :
+       {&utilization::load_thread, &utilization::scarce_cores, &utilization::client_queues,
+        &utilization::server_core_wait, &utilization::machine_cpu}) {
     level.busy = {};
-    level.busy.*part = 0.6;
+    level.busy.*part = part == &utilization::machine_cpu ? 0.9 : 0.6;
     EXPECT_TRUE(doubt_about_peak(level));
     level.busy.server_cpu = 0.95;
     EXPECT_FALSE(doubt_about_peak(level));
