@@ -79,6 +79,9 @@ inline void report_cpu(server_counters& to, const std::string& node, double seco
 // run has sent shows other clients.
 inline constexpr const char* received_bytes = "report.received_bytes";
 inline constexpr const char* received_commands = "report.received_commands";
+// Requests that are no part of that traffic, and each cost as much as many commands.
+inline constexpr const char* maintenance_requests = "report.maintenance_requests";
+inline constexpr const char* statistics_requests = "report.statistics_requests";
 
 // Names a server process whose totals are part of a reading. Two readings can be subtracted only if
 // they have the same sources, with start times that differ by no more than `start_tolerance_s`.

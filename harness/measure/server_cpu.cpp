@@ -24,6 +24,7 @@ std::optional<message> obstacle(const cpu_evidence& seen, const server_cpu& cost
   const auto percent = [](double share) { return fmt::format("{:.0f}", 100 * share); };
   if (seen.others_share > most_of_others)
     return message{"cpu_other_clients", {percent(seen.others_share)}};
+  if (seen.has_costly_requests) return message{"cpu_other_requests", {}};
   if (!is_quiet(seen.idle) && cost.idle_cores > most_of_others * cost.cores)
     return message{"cpu_busy_before", {percent(cost.idle_cores)}};
   if (seen.cycles < fewest_cycles || cost.idle_cores >= most_idle_share * cost.cores)

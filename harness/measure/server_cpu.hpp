@@ -39,7 +39,8 @@ struct cpu_evidence {
   std::uint64_t cycles = 0;
   idle_cores idle{};
   std::uint64_t unread_nodes = 0;
-  double others_share = 0;  // of the server's work, as far as its counters show
+  double others_share = 0;           // of the server's work, as far as its counters show
+  bool has_costly_requests = false;  // from other clients, which `others_share` does not weigh
 };
 
 struct server_cpu {

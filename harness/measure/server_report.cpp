@@ -61,6 +61,8 @@ server_report take_report(server_counters& from) {
   found.nodes = reported(from, "report.last.nodes");
   found.received_bytes = reported(from, received_bytes);
   found.received_commands = reported(from, received_commands);
+  found.maintenance_requests = reported(from, maintenance_requests);
+  found.statistics_requests = reported(from, statistics_requests);
   found.is_trimmed = reported(from, "report.last.trimmed") > 0;
   std::erase_if(found.work, [](const server_work& w) { return w.total_us == 0; });
   std::erase_if(from, [](const auto& entry) { return entry.first.starts_with(report_prefix); });

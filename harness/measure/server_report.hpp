@@ -22,6 +22,8 @@ struct server_report {
   std::uint64_t nodes = 0;  // including those without a CPU time
   std::uint64_t received_bytes = 0;
   std::uint64_t received_commands = 0;
+  std::uint64_t maintenance_requests = 0;
+  std::uint64_t statistics_requests = 0;
 };
 
 // Removes the reports from one reading, or from the growth between two readings.

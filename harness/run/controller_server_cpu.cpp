@@ -11,6 +11,16 @@ namespace {
 constexpr duration first_idle_period = std::chrono::milliseconds{200};
 constexpr duration longest_idle_period = std::chrono::milliseconds{800};
 
+// Monitoring, including lockmark's own, reads each node less often than this.
+constexpr double most_readings_per_s = 5;
+
+bool has_costly_requests(const result& r) {
+  const server_report& did = r.server_did;
+  const double node_s = std::max(1.0, r.server_counted_s) * static_cast<double>(did.cpu.size());
+  return did.maintenance_requests > 0 ||
+         static_cast<double>(did.statistics_requests) > most_readings_per_s * node_s;
+}
+
 // An external client's traffic is unknown, and its library may send any command.
 double share_of_other_clients(const result& r, double cpu_s) {
   if (r.client || r.sent.commands == 0) return 0;
@@ -79,6 +89,7 @@ server_cpu run_controller::find_server_cpu(const result& r) const {
   double cores = 0;
   for (const node_cpu& node : seen.load.nodes) cores += node.cpu_s / seen.load.seconds;
   seen.others_share = share_of_other_clients(r, cores * r.server_counted_s);
+  seen.has_costly_requests = has_costly_requests(r);
   server_cpu cost = cost_of_cycle(seen);
   cost.source = is_of_processes ? "process" : "statistics";
   cost.connections = setup_.server_cpu.connections;

@@ -2,6 +2,7 @@
 import os
 import socket
 import threading
+import urllib.request
 from pathlib import Path
 
 from support import BACKENDS, Case, Servers, main, wait_for
@@ -106,6 +107,17 @@ class Quick(Measured):
         for run in self.runs("out"):
             self.assertIsNone(run["server_cpu_ns_per_cycle"])
             self.assertEqual(run["server_cpu"]["unknown"]["id"], "cpu_other_clients")
+
+    def test_costly_requests_of_other_clients_are_not_taken_for_the_cost(self):
+        with Servers("etcd") as servers:
+            for path, body in [("metrics", None), ("v3/maintenance/hash", b"{}")]:
+                process = self.start("run", *LOAD, "--duration", "3s", "--on", servers.url, "--out", "out")
+                self.assertTrue(any("live report" in line or "measuring" in line for line in process.stderr))
+                while process.poll() is None:
+                    with urllib.request.urlopen(f"http://127.0.0.1:{servers.port}/{path}", body) as reply:
+                        reply.read()
+                self.finish(process)
+        self.assertEqual([run["server_cpu"]["unknown"]["id"] for run in self.runs("out")], 2 * ["cpu_other_requests"])
 
 
 class Extended(Measured):

@@ -140,6 +140,13 @@ void report_process(std::string_view page, server_counters& to) {
   }
   report_cpu(to, fmt::format("member {}", member_id(page)),
              gauge_in(page, "process_cpu_seconds_total").value_or(0), nodes);
+  const server_counters calls = counters_in(page);
+  for (const char* method : {"cmd.Hash", "cmd.HashKV", "cmd.Snapshot", "cmd.Defragment"}) {
+    if (const auto made = calls.find(method); made != calls.end())
+      to[maintenance_requests] += made->second;
+  }
+  const auto scrapes = gauge_in(page, R"(promhttp_metric_handler_requests_total{code="200"})");
+  if (scrapes && *scrapes < 1e18) to[statistics_requests] += static_cast<std::uint64_t>(*scrapes);
 }
 
 std::string_view durability_between(std::string_view before, std::string_view after) {
