@@ -32,7 +32,9 @@ capacity::stretches stretches_of(const run::result& r, std::int64_t late_after_n
 
 void observe_limit(const run::result& r, capacity::observation& o) {
   using run::resource;
-  const resource limit = r.account.limit();
+  const bool is_own =
+      !r.account.named.empty() && r.account.named.front().kind == run::cause_kind::load_generator;
+  const resource limit = is_own ? resource::load_generator : r.account.limit();
   o.limit = limit == resource::host     ? resource::load_generator
             : limit == resource::stalls ? resource::server
                                         : limit;
@@ -154,13 +156,14 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   }
   auto seen = observe(done.result, name, objectives_);
   const stored::server_cpu_section& cpu = done.written.server_cpu;
-  seen.cost = {done.written.server_cpu_ns_per_cycle,
-               cpu.busiest_node_ns_per_cycle,
-               cpu.cycles_per_s,
-               cpu.connections,
-               cpu.nodes,
-               cpu.core_wait_share > 1 - run::saturated_cpu_share,
-               report::server_cpu_text(done.written)};
+  seen.cost = {
+      done.written.server_cpu_ns_per_cycle,
+      cpu.busiest_node_ns_per_cycle,
+      cpu.cycles_per_s,
+      cpu.connections,
+      cpu.nodes,
+      cpu.core_wait_share > 1 - run::saturated_cpu_share || run::fills_machine(done.result.self),
+      report::server_cpu_text(done.written)};
   if (pacer != nullptr) return seen;
   runner_.log(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
                           percentile_text(seen.quantiles.front())));

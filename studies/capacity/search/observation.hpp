@@ -30,7 +30,7 @@ struct cycle_cost {
   double cycles_per_s = 0;
   std::string connections{};
   std::uint64_t nodes = 0;
-  bool lacked_core = false;  // a local server often waited for one
+  bool lacked_core = false;  // a local server often waited for one, or the machine was full
   std::string text{};        // with its rate, or why it is unknown; empty without a server
 };
 
