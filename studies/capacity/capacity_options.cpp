@@ -54,6 +54,9 @@ void set_wanted_rates(const std::vector<std::string>& lists, capacity::settings&
   for (const std::string& list : lists) {
     std::string rate;
     for (const std::string_view piece : split(list, ',')) {
+      if (piece.empty() && !list.empty())
+        throw usage_error("--want: a rate is missing in '{}'; write, for example, 100/s,200/s",
+                          list);
       rate += (rate.empty() ? "" : ",") + std::string(piece);
       if (rate.find('/') == std::string::npos) continue;
       rates.insert(value_of("--want", config::parse_rate(std::exchange(rate, ""))).per_second());
