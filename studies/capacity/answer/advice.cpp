@@ -147,6 +147,12 @@ what_if::relief shorter_hold(const findings& f, const deployment& d, config::dis
 
 std::string key_fix(const deployment& d) {
   if (d.shards <= 1) return "";
+  if (d.split_missed) {
+    return fmt::format(
+        "More servers cannot help a busy key. Splitting {} into {} keys was not enough, so try "
+        "more keys or more servers{}.",
+        keys_text(*d.keys, d.split_keys), with_separators(d.shards), fitting_hold_text(d));
+  }
   return fmt::format("More servers cannot help a busy key. Split {} into {}{} keys{}.",
                      keys_text(*d.keys, d.split_keys), d.shards_are_measured ? "" : "about ",
                      with_separators(d.shards), fitting_hold_text(d));
@@ -227,13 +233,17 @@ std::string result_text(const advice_test& test) {
   return "could not be tested";
 }
 
+std::string tested_rate_text(const advice_test& test) {
+  return per_second_text(test.rate_per_s) + (test.is_share ? " (the share of one server)" : "");
+}
+
 std::string tests_text(const std::vector<advice_test>& tests) {
   if (tests.empty()) return "";
   const auto clause = [](const advice_test& test) {
     return fmt::format("{} {}{}", test.change.name, result_text(test),
                        test.shows == advice_test::result::met ? "" : " (" + test.detail + ")");
   };
-  return fmt::format("At {}, {}.", per_second_text(tests.front().rate_per_s),
+  return fmt::format("At {}, {}.", tested_rate_text(tests.front()),
                      joined(tests, clause, ", and "));
 }
 

@@ -34,6 +34,7 @@ testable_advice advice_to_test(const findings& f, const deployment& d, const con
 
 // "met the objective", "missed the objective", "was inconclusive" or "was not run".
 std::string result_text(const advice_test& test);
+std::string tested_rate_text(const advice_test& test);
 // One sentence about all tests. Empty if there are none.
 std::string tests_text(const std::vector<advice_test>& tests);
 

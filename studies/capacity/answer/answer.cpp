@@ -33,6 +33,11 @@ std::string bound_text(const findings& f, const deployment& d) {
 
 std::string server_fix(const findings& f, const deployment& d) {
   std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
+  if (d.split_missed) return "";
+  if (d.one_server_passed) {
+    return followed_by(is_limit_of_client(d.server_cause) ? other : "",
+                       fmt::format("One {} is then enough.", unit_name(f)));
+  }
   if (d.servers == 1U)
     return d.shards > 1 ? fmt::format("One {} is then enough.", unit_name(f)) : "";
   if (d.is_upper_bound) {
@@ -161,8 +166,11 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
           fmt::format("With {}, the limit is {}.", counted(full.clients, "client"), at));
       break;
     case limit_cause::pool:
-      say(true, fmt::format("The pool of {} limits it to {}.",
-                            counted(full.pool_size, "connection"), at));
+      say(true,
+          fmt::format(
+              "The pool of {}{} limits it to {}.", counted(full.pool_size, "connection"),
+              full.instances > 1 ? fmt::format(" in each of {} instances", full.instances) : "",
+              at));
       break;
     case limit_cause::connections:
       say(least_clients >= static_cast<double>(full.refused_clients),

@@ -169,6 +169,37 @@ TEST(capacity_answer, blames_a_key_if_the_server_does_far_more_with_other_keys) 
   EXPECT_THAT(answer_line(f), StartsWith("NO server"));
 }
 
+TEST(capacity_answer, advises_a_hold_that_does_not_shrink_with_the_present_one) {
+  for (const char* hold : {"200ms", "1s", "5s"}) {
+    findings f = question(10, "one", hold);
+    f.what.polls = true;
+    f.demand.retry_s = 0.02;
+    EXPECT_THAT(answer_line(f), HasSubstr("hold time to 13.0 ms")) << hold;
+  }
+}
+
+TEST(capacity_answer, gives_no_number_of_servers_for_a_split_that_missed_its_test) {
+  findings f = question(3000, "one", "5ms");
+  f.search = search_with_limit(f, 100);
+  f.server_search = search_with_limit(f, 1500);
+  EXPECT_THAT(answer_line(f), HasSubstr("about 3 independent servers"));
+  f.advice_tests = {
+      {.change = {}, .shows = advice_test::result::missed, .rate_per_s = 1000, .is_share = true}};
+  EXPECT_THAT(answer_line(f), AllOf(HasSubstr("was not enough"), HasSubstr("share of one server"),
+                                    Not(HasSubstr("independent"))));
+  EXPECT_TRUE(planned(f, "servers like this one")["servers"].is_null());
+}
+
+TEST(capacity_answer, needs_one_server_if_one_passed_the_test_of_a_larger_pool) {
+  findings f = many_keys_with_limit(2000, 500);
+  f.search.saturated.limit = run::resource::pool;
+  f.search.saturated.pool_size = 4;
+  EXPECT_EQ(planned(f, "servers like this one")["servers"], 5);
+  f.advice_tests = {{.change = {}, .shows = advice_test::result::met, .rate_per_s = 2000}};
+  EXPECT_THAT(answer_line(f), AllOf(HasSubstr("Use a larger pool"), HasSubstr("One server is")));
+  EXPECT_EQ(planned(f, "servers like this one")["servers"], 1);
+}
+
 // The first minute has the most requests. Later, fewer requests all want one key for 30 ms.
 findings trace_with_a_late_sale(std::int64_t gap_ms) {
   trace::spool_writer spool;

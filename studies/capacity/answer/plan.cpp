@@ -39,7 +39,7 @@ std::optional<loaded_unit> unit_of(const search_findings& search, double each_pe
 
 // Keys and servers each have a limit, and the closer one counts.
 std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
-  if (!d.servers || d.is_upper_bound || !f.search.confirmed_per_s() ||
+  if (!d.servers || d.is_upper_bound || d.one_server_passed || !f.search.confirmed_per_s() ||
       (d.shards > 1 && !d.shards_are_measured)) {
     return std::nullopt;
   }

@@ -41,7 +41,8 @@ plan_line shards_line(const findings& f, const deployment& d) {
         keys_text(*d.keys, d.split_keys), per_second_text(key_per_s),
         d.shards_are_measured
             ? fmt::format(", and {} was confirmed.", per_second_text(confirmed_key_per_s))
-            : ". This number is calculated.");
+        : d.split_missed ? ". This was not enough in a test."
+                         : ". This number is calculated.");
   }
   return {"shards of the lock",
           std::to_string(d.shards),
@@ -58,6 +59,7 @@ plan_line shards_line(const findings& f, const deployment& d) {
 }
 
 std::string unknown_servers_text(const deployment& d) {
+  if (d.split_missed) return "The split missed the objective in its test.";
   if (d.server_per_s <= 0) return "No rate was confirmed.";
   return fmt::format(
       "One server sustains at least {}, but one key alone needs more, and more "
@@ -90,6 +92,7 @@ plan_line servers_line(const findings& f, const deployment& d) {
       d.polling_cost < 1.005
           ? ""
           : fmt::format(", or {} after allowing for retries", per_second_text(d.server_per_s)));
+  if (d.one_server_passed) line.why = "With the advised change, one met the objective in a test.";
   if (most > 1) {
     line.why +=
         " Each is an independent copy of the measured target with an equal share of the "
@@ -115,7 +118,7 @@ plan_line test_line(const advice_test& test) {
   return {"test of " + test.change.name,
           result_text(test),
           "",
-          fmt::format("At {}, {}.{}", per_second_text(test.rate_per_s), test.detail,
+          fmt::format("At {}, {}.{}", tested_rate_text(test), test.detail,
                       effect.empty() ? "" : " Compared with the unchanged job, it " + effect + "."),
           test.runs,
           {{"result", results.at(static_cast<std::size_t>(test.shows))},
@@ -147,7 +150,9 @@ std::vector<plan_line> plan_servers(const findings& f, const deployment& d) {
   std::vector<plan_line> lines;
   if (f.has_queue_model) lines = {shards_line(f, d), servers_line(f, d)};
   for (const advice_test& test : f.advice_tests) lines.push_back(test_line(test));
-  const full_load& full = d.server_search->saturated;
+  // A busy key keeps the load too light to show the cost.
+  const bool is_light = !d.server_search->saturated.cost.ns && f.server_search;
+  const full_load& full = (is_light ? *f.server_search : *d.server_search).saturated;
   if (!full.cost.text.empty()) lines.push_back(cost_line(full));
   return lines;
 }

@@ -145,8 +145,15 @@ void study::test_advice() {
   }
   const stored::what_if_section effects = what_if::conclude(unchanged.samples, trials);
   for (std::size_t i = 0; i < trials.size(); ++i) {
-    advice_test& test = found_.advice_tests.emplace_back(advice_test{
-        .change = effects.changes[i], .rate_per_s = rate_per_s, .detail = trials[i].failure});
+    advice_test& test =
+        found_.advice_tests.emplace_back(advice_test{.change = effects.changes[i],
+                                                     .rate_per_s = rate_per_s,
+                                                     .is_share = rate_per_s < d.wanted_per_s,
+                                                     .detail = trials[i].failure});
+    if (trials[i].failure.empty() && !is_compared) {
+      test.change.outcome = "unclear";
+      test.change.why = "a comparison with the unchanged job needs a longer --budget";
+    }
     for (const advice_run& r : runs[i]) test.runs.push_back(r.seen.run);
     if (trials[i].failure.empty()) judge_advice(runs[i], test);
   }

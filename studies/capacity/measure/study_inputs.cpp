@@ -109,7 +109,12 @@ findings first_findings(subject what, const config::job& job, const settings& s,
   const bool tries_once = f.what.polls && (job.retry.kind == config::retry_policy::shape::none ||
                                            job.max_retries == 0U);
   f.demand.patience_s = tries_once ? 0 : f.wait_s;
-  if (f.hottest_period) f.hottest_period->demand.patience_s = f.demand.patience_s;
+  if (!tries_once && !f.what.is_external && !job.max_retries)
+    f.demand.retry_s = to_seconds(std::max(job.retry.least, job.retry.greatest));
+  if (f.hottest_period) {
+    f.hottest_period->demand.patience_s = f.demand.patience_s;
+    f.hottest_period->demand.retry_s = f.demand.retry_s;
+  }
   f.trace = std::move(trace);
   f.workload = workload_text(job, f);
   return f;

@@ -145,7 +145,7 @@ TEST_F(a_slow_server, gets_a_real_search_even_if_starting_used_up_the_budget) {
 TEST_F(a_slow_server, is_not_blamed_for_a_limit_of_each_process) {
   simulation_.process_per_s = 25;
   EXPECT_THAT(ask(150), AllOf(StartsWith("NO external_client"), HasSubstr("load.instances=8")));
-  EXPECT_EQ(line(found_, "servers like this one").data["is_upper_bound"], true);
+  EXPECT_EQ(line(found_, "servers like this one").data["servers"], 1) << "as the test has shown";
   EXPECT_EQ(line(found_, "test of the added processes").data["result"], "met");
 }
 

@@ -61,18 +61,18 @@ bool keys_seem_to_limit(const findings& f, const rate_interval& limit) {
           (has_idle_server || limit.high >= 0.4 * full.per_s.value));
 }
 
-// The hold time that makes room for the rate, of which the keys now sustain only `share`. Waiters
-// that poll need a key that is as idle as it is now. In a queue, shorter holds allow a busier key.
+// The hold time that makes room for the rate, of which the keys now sustain only `share`. A key
+// that is as idle as it is now will do, but shorter holds may allow a busier one.
 double shorter_hold_s(const key_demand& keys, double rate_per_s, double share,
                       const lock_overhead& lock) {
   const double overhead_s = 2 * lock.per_grant_s;
-  double occupied_s = share * (keys.groups.front().hold_s + overhead_s);
-  if (!lock.polls) {
-    const double model_share = operating_share * key_limit_per_s(keys, lock) / rate_per_s;
-    const double model_factor = std::max(1.0, model_share / share);
-    occupied_s = std::max(occupied_s, fitting_hold_s(keys, model_factor * rate_per_s));
-  }
-  return std::max(0.0, occupied_s - overhead_s);
+  const double as_idle_s = share * (keys.groups.front().hold_s + overhead_s);
+  // The model is corrected by as much as it overestimates the present keys.
+  const double model_share = operating_share * key_limit_per_s(keys, lock) / rate_per_s;
+  const double per_s = rate_per_s * std::max(1.0, model_share / share);
+  const double modeled_s =
+      lock.polls ? fitting_polled_hold_s(keys, per_s) : fitting_hold_s(keys, per_s);
+  return std::max(0.0, std::max(as_idle_s, modeled_s) - overhead_s);
 }
 
 // The model's limit for the keys, unless the search has ruled it out.
@@ -169,6 +169,21 @@ void size_servers(const findings& f, deployment& d) {
   }
   d.servers = units_for(d.wanted_per_s, usable_per_s);
   d.is_upper_bound = !is_measured;
+}
+
+// A test outranks the calculation.
+void apply_tests(const findings& f, deployment& d) {
+  if (f.advice_tests.empty()) return;
+  const advice_test& test = f.advice_tests.front();
+  if (test.shows == advice_test::result::missed && d.shards > 1) {
+    d.split_missed = true;
+    d.shards_are_measured = d.is_upper_bound = false;
+    d.servers.reset();
+  } else if (test.shows == advice_test::result::met && !test.is_share && d.servers != 1U) {
+    d.one_server_passed = true;
+    d.is_upper_bound = false;
+    d.servers = 1;
+  }
 }
 
 }  // namespace
@@ -268,6 +283,7 @@ deployment size_deployment(const findings& f, double wanted_per_s) {
   d.wanted_per_s = wanted_per_s;
   size_shards(f, d);
   size_servers(f, d);
+  apply_tests(f, d);
   return d;
 }
 

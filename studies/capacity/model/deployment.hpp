@@ -59,6 +59,8 @@ struct deployment {
   std::optional<std::uint64_t> servers;
   bool is_upper_bound = false;  // the server's own limit was not measured, so fewer may do
   limit_cause server_cause = limit_cause::unknown;
+  bool split_missed = false;       // in its test, so `servers` is unknown
+  bool one_server_passed = false;  // a test of the advice at the whole rate
 };
 
 // The wanted rate, or else the highest rate that needs no change. Nothing if neither is known.

@@ -188,6 +188,7 @@ struct advice_test {
   stored::tried_change change;  // its effects are known only if the unchanged job ran as well
   result shows = result::not_run;
   double rate_per_s = 0;
+  bool is_share = false;  // that is the rate of one of several servers
   std::string
       detail{};  // a clause: the share of late requests, or why it is unclear or did not run
   std::vector<std::string> runs{};

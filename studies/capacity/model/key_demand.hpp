@@ -39,6 +39,7 @@ struct key_demand {
   std::vector<double> hopeless_per_s;
   double holders = 1;            // of one key at a time
   double patience_s = HUGE_VAL;  // how long a request waits for its key before it fails
+  double retry_s = HUGE_VAL;     // the longest pause between two tries, if waiters poll
 
   // The share of the time for which the hottest key would have to be held. It can exceed 1.
   double utilization(double rate_per_s) const;

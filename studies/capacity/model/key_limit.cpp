@@ -142,6 +142,29 @@ double fitting_hold_s(const key_demand& demand, double rate_per_s) {
   return largest_that_fits(1, fits) * demand.groups.front().hold_s;
 }
 
+// A waiter that polls is late if every try within the limit finds the key held. Tries count as
+// independent only if a pause and a whole hold lie between them.
+double fitting_polled_hold_s(const key_demand& demand, double rate_per_s) {
+  if (demand.groups.empty() || std::isinf(demand.retry_s)) return 0;
+  const double per_s = rate_per_s * demand.burst_factor * demand.hottest_share() / operating_share;
+  const auto fits = [&](double hold_s) {
+    const auto late_share = [&](double limit_s) {
+      const double spacing_s = demand.retry_s + (demand.hold_second_moment * hold_s);
+      return std::pow(per_s * hold_s / demand.holders,
+                      std::max(1.0, std::floor(limit_s / spacing_s)));
+    };
+    return late_share(demand.patience_s) <= 1 - enough_granted &&
+           std::ranges::all_of(demand.objectives, [&](const objective& goal) {
+             return late_share(static_cast<double>(goal.limit_ns) / 1e9) <= goal.allowed();
+           });
+  };
+  // Without a queue, a key cannot be as busy as with one.
+  constexpr double most_held = 0.5;
+  const double longest_s =
+      std::min(fitting_hold_s(demand, rate_per_s), most_held * demand.holders / per_s);
+  return longest_s > 0 ? largest_that_fits(longest_s, fits) : 0;
+}
+
 // The other keys together may cause a tenth of the allowed lateness.
 std::uint64_t busy_keys(const key_demand& demand, double rate_per_s, const lock_overhead& lock) {
   constexpr double negligible = 0.1;

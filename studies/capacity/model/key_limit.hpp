@@ -37,6 +37,8 @@ std::uint64_t fitting_split(const key_demand& demand, double rate_per_s,
                             const lock_overhead& lock = {});
 // The longest mean hold time of the hottest key that fits this rate, with the margin of a plan.
 double fitting_hold_s(const key_demand& demand, double rate_per_s);
+// The same for waiters that poll. 0 if their pauses are unknown.
+double fitting_polled_hold_s(const key_demand& demand, double rate_per_s);
 // The number of keys that are busy enough to matter at this rate, which is at least 1.
 std::uint64_t busy_keys(const key_demand& demand, double rate_per_s,
                         const lock_overhead& lock = {});
