@@ -179,7 +179,9 @@ std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
 std::string how_to_tighten(const findings& f, const deployment& d) {
   std::string fix = fix_for(f, d.server_cause, d.wanted_per_s);
   if (!fix.empty()) return fix;
-  return d.server_search->had_busy_host() || d.server_search->saturated.server_lacked_core()
+  const search_findings& search = *d.server_search;
+  const bool lacked_host = search.had_busy_host() || search.saturated.server_lacked_core();
+  return lacked_host && !search.ended_as(search_ending::too_few_attempts)
              ? quieter_host
              : "Use a longer --budget.";
 }
