@@ -19,7 +19,7 @@ for row in csv.DictReader(open(sys.argv[1], encoding="utf-8")):
 ' "$1"
 }
 
-environment
+environment "the servers on core 1, and lockmark on core 0"
 echo '| lock | peak | table TPS | TPS with a dedicated core | ratio | bottleneck |'
 echo '|---|---|---|---|---|---|'
 while read -r kind lock topology clients connections tps <&3; do
