@@ -21,7 +21,8 @@ lockmark_library(lm_capacity OPTIMIZE Og
 
 lockmark_test(capacity_test
   SOURCES answer/answer_test.cpp answer/plan_test.cpp measure/step_meter_test.cpp
-    capacity_runs_test.cpp measure/study_test.cpp model/instability_test.cpp model/key_demand_test.cpp
+    capacity_runs_test.cpp measure/study_test.cpp model/instability_test.cpp
+    model/key_demand_test.cpp
     model/decline_test.cpp model/queue_model_test.cpp
     model/trace_bursts_test.cpp model/usl_test.cpp report/prometheus_test.cpp
     report/report_brief_test.cpp report/report_comparison_test.cpp
