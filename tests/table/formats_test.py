@@ -180,11 +180,15 @@ class Failures(TableTest):
         self.assertEqual(done.returncode, 2, done.stderr)
         etcd, redis = sorted(terminal_rows(done.stdout))
         self.assertIn("held, best-effort", redis)
-        self.assertEqual(etcd[1:8], ["-"] * 6 + ["not measured"])
+        rows = json.loads(self.read("table.json"))
+        # The CPU column is left out if no peak has a cost per cycle.
+        columns = 6 + any(row["server_cpu_ns_per_cycle"] is not None
+                          for row in rows if row["scenario"] == "peak")
+        self.assertEqual(etcd[1:columns + 2], ["-"] * columns + ["not measured"])
         self.assertEqual(len(re.findall(r"(?m)^\[\d\] not measured: .*etcd", done.stdout)), 1)
         self.assertIn("Not measured: etcd/mutex.", done.stdout)
         self.assertEqual(len(re.findall(r"(?m)^redis/lua on redis: peak ", done.stderr)), 1)
-        for row in json.loads(self.read("table.json")):
+        for row in rows:
             self.assertEqual(row["measured"], row["lock"] == "redis/lua")
             self.assertEqual(row["tps"] is not None, row["measured"])
 
