@@ -1,10 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(lockmark VERSION 0.1.0 LANGUAGES CXX
   DESCRIPTION "Benchmarks distributed locks on real clusters")
 
-set(CMAKE_CXX_STANDARD 20)
+include(deploy/package/compiler.cmake)
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
@@ -46,9 +49,9 @@ endforeach()
 # What every target of the project is compiled with.
 add_library(lm_flags INTERFACE)
 target_include_directories(lm_flags INTERFACE ${PROJECT_SOURCE_DIR})
-# -Wrestrict: g++ 12 sees overlaps in "text" + std::string that are not there (GCC bug 105651).
+# -Wcpp: the Abseil of Debian 12 includes <ciso646>, which warns that it is obsolete.
 target_compile_options(lm_flags INTERFACE
-  -Wall -Wextra -Wconversion -Wshadow -Wno-restrict $<$<BOOL:${LOCKMARK_WERROR}>:-Werror>
+  -Wall -Wextra -Wconversion -Wshadow -Wno-cpp $<$<BOOL:${LOCKMARK_WERROR}>:-Werror>
   $<$<CONFIG:Debug>:-g1>)
 # A relative __FILE__ lets ccache reuse the objects of another checkout.
 target_compile_options(lm_flags INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)

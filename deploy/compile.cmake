@@ -5,7 +5,7 @@
 target_compile_definitions(lm_flags INTERFACE
   ASIO_SEPARATE_COMPILATION ASIO_NO_DEPRECATED ASIO_DISABLE_STD_ALIGNED_ALLOC
   ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16)
-# g++ 12 reports a mismatch when it inlines only one of a class's operator new and operator delete.
+# g++ reports a mismatch when it inlines only one of a class's operator new and operator delete.
 target_compile_options(lm_flags INTERFACE -Wno-mismatched-new-delete)
 # Compute the same results on arm64 as on x86-64. Otherwise char would be unsigned, and fused
 # multiply-add would round differently.
@@ -53,7 +53,7 @@ file(CONFIGURE OUTPUT ${lm_empty_source} CONTENT "")
 
 # share_headers(TARGET KIND LEVEL [LIBRARY...]): in a unity build, gives the target the headers in
 # lm_KIND_headers, precompiled at this optimization level. They refer to symbols of lm_async.
-# g++ 14 rejects headers that were precompiled at another level.
+# g++ rejects headers that were precompiled at another level.
 function(share_headers name kind level)
   if(LOCKMARK_UNITY LESS 2)
     return()

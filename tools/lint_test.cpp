@@ -27,7 +27,7 @@ class lint : public testing::Test {
       fs::copy(name, root_ / name);
     }
     write("CMakeLists.txt",
-          "cmake_minimum_required(VERSION 3.25)\nproject(sample CXX)\n"
+          "cmake_minimum_required(VERSION 4.4)\nproject(sample CXX)\n"
           "set(CMAKE_EXPORT_COMPILE_COMMANDS ON)\nadd_library(sample code.cpp)\n");
     write("old.sh", "#!/bin/sh\nrm $1\n");
     shell("ls -d old.sh tools/lint tools/*.py tools/linting/* > tools/linting/exempt.txt");

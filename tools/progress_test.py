@@ -11,7 +11,7 @@ from pathlib import Path
 import ctest_progress
 
 ROOT = Path(__file__).resolve().parents[1]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_library(sample ${sources})

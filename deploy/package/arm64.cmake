@@ -1,4 +1,4 @@
-# Toolchain file for Debian's arm64 cross compiler. cross.sh provides a chroot that has it.
+# Toolchain file for the arm64 cross compiler. cross.sh provides a chroot that has it.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

@@ -45,6 +45,11 @@ function(write_copyright file portable)
   if(portable)
     string(CONCAT bundled "Comment: The libraries in lib/lockmark come from Debian. Their licenses"
       " are in\n share/doc/lockmark/licences, in one file per source package.\n")
+  elseif(lm_libstdcxx)
+    string(CONCAT bundled "Comment: libstdc++.so.6 is part of GCC ${CMAKE_CXX_COMPILER_VERSION}"
+      " (https://gcc.gnu.org). Its license is the\n GPL, version 3 or later, with the GCC Runtime"
+      " Library Exception. On Debian systems, the\n text is in"
+      " /usr/share/doc/libstdc++6/copyright.\n")
   endif()
   string(STRIP "${paragraphs}" paragraphs)
   file(CONFIGURE OUTPUT ${file} @ONLY CONTENT

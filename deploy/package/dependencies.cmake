@@ -1,6 +1,6 @@
 # Reports every missing build dependency in one message; find_package() would stop at the first.
 # It needs no compiler, so it also works before project() and as a script (cmake -P).
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 # needed_groups(RESULT): the values of the last column of dependencies.txt that this build needs.
 function(needed_groups result)

@@ -1,7 +1,7 @@
 # Copies the manual from `source` to `manual`: the READMEs, docs/, and the pages, pictures and data
 # that they link to, directly or indirectly. The layout stays the same, so relative links work.
 # Links to anything else, such as source code, become text that gives the path in the source tree.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 # is_packaged(RESULT PATH)
 function(is_packaged result path)

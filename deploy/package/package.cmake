@@ -58,8 +58,11 @@ function(install_component name program shims zsh)
     PATTERN node_modules EXCLUDE PATTERN .*_cache EXCLUDE)
 endfunction()
 
-# Debian's multiarch folder. With lib/lockmark, CPack would add a call of ldconfig to the .deb.
-cmake_path(SET lm_lib NORMALIZE lib/${CMAKE_LIBRARY_ARCHITECTURE}/lockmark)
+if(lm_libstdcxx)
+  set_target_properties(lockmark PROPERTIES
+    INSTALL_RPATH "\$ORIGIN/../${lm_lib}" BUILD_WITH_INSTALL_RPATH ON)
+  install(FILES ${lm_libstdcxx} DESTINATION ${lm_lib} ${lm_in_system})
+endif()
 write_copyright(${lm_made}/system/copyright FALSE)
 install_component(system lockmark ${lm_lib} share/zsh/vendor-completions)
 # Each release of Debian needs its own .deb, and its upgrade the next one's.

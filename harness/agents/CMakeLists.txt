@@ -21,7 +21,7 @@ add_custom_command(OUTPUT ${generated_files}
   DEPENDS agents.proto VERBATIM)
 add_library(lm_agents_wire STATIC ${generated_files})
 # Events travel in packed bytes, so the messages need little optimization.
-target_compile_options(lm_agents_wire PRIVATE -Og)
+target_compile_options(lm_agents_wire PRIVATE -Og -Wno-cpp)
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
