@@ -33,6 +33,7 @@ class quickstart : public testing::Test {
       --version | *" -P "*) exec )" LOCKMARK_CMAKE R"( "$@" ;;
       *) echo "$*" >>"$CALLS" ;;
     esac)");
+    stand_in(bin_ / "c++", "echo '#define __GNUC__ 16'");
     set_system("debian", "12");
     stand_in(clone_ / "build/release/bin/lockmark", lockmark_of("9.9.9"));
   }
@@ -46,6 +47,7 @@ class quickstart : public testing::Test {
     for (const char* tool : {"bash", "cat", "dirname", "grep", "readlink", "sed", "sort"}) {
       fs::create_symlink(fs::path("/bin") / tool, bin_ / tool);
     }
+    fs::remove(bin_ / "c++");
     fs::remove(bin_ / "apt-get");
     fs::remove(bin_ / "dpkg-query");
     path_ = bin_;
@@ -172,6 +174,15 @@ TEST_F(quickstart, needs_no_compiler_beside_an_installed_one) {
   EXPECT_EQ(start({}, "g++").status, 0);
 }
 
+TEST_F(quickstart, installs_nothing_if_the_compiler_is_too_old) {
+  stand_in(bin_ / "c++", "echo '#define __GNUC__ 12'");
+  const ended e = start({"--yes"}, "redis-server");
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.err, AllOf(HasSubstr("GCC 16 or later"), HasSubstr("deploy/toolchain"),
+                           Not(HasSubstr("CMake 4.4"))));
+  EXPECT_EQ(builds(), "");
+}
+
 TEST_F(quickstart, lists_only_the_missing_software_on_an_unknown_system) {
   set_system("rhel", "9.4");
   hide_system_programs();
@@ -189,14 +200,14 @@ TEST_F(quickstart, lists_every_library_if_cmake_is_too_old_to_check_them) {
   stand_in(bin_ / "cmake", "echo cmake version 3.22.1");
   const ended e = start();
   EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(e.err, AllOf(HasSubstr("CMake 3.25 or later"), HasSubstr("yaml-cpp/yaml.h"),
+  EXPECT_THAT(e.err, AllOf(HasSubstr("CMake 4.4 or later"), HasSubstr("yaml-cpp/yaml.h"),
                            Not(HasSubstr("GoogleTest"))));
 }
 
 TEST_F(quickstart, offers_to_install_on_any_system_with_sufficient_apt_packages) {
   for (const bool has_lists : {false, true}) {
     fs::remove(calls_);
-    set_ubuntu("3.28.3-1build7", has_lists);
+    set_ubuntu("4.4.1-1build7", has_lists);
     const ended declined = start({}, "cmake");
     EXPECT_THAT(declined.out, AllOf(HasSubstr("Only Debian 12 and 13 are tested"),
                                     HasSubstr("Install the packages?")));
@@ -213,7 +224,7 @@ TEST_F(quickstart, installs_nothing_if_an_apt_package_is_too_old_or_unavailable)
     set_ubuntu("7:3.22.1-1", has_lists);
     const ended e = start({"--yes"}, "cmake");
     EXPECT_EQ(e.status, 2);
-    EXPECT_THAT(e.err, HasSubstr("cmake has version 3.22.1-1, but 3.25 or later is needed"));
+    EXPECT_THAT(e.err, HasSubstr("cmake has version 3.22.1-1, but 4.4 or later is needed"));
   }
   set_ubuntu("(none)");
   EXPECT_THAT(start({"--yes"}, "cmake").err, HasSubstr("cmake is not in the package lists"));
