@@ -31,5 +31,19 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: clients/examples/go.work
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - run: deploy/toolchain /
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: ./check ${{ matrix.options }}

@@ -18,6 +18,10 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: deploy/toolchain /
       - name: Gate
         shell: bash
         env:

@@ -2,7 +2,9 @@
 # for scheduled pipelines. Regressions appear in the test report of the merge request. GitLab
 # compares that report with the one of the target branch, so the job also runs there.
 gate:
-  image: debian:12
+  image:
+    name: mambaorg/micromamba:2-debian12
+    docker: {user: root}
   timeout: 1 hour
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -16,6 +18,7 @@ gate:
   before_script:
     - apt-get update && apt-get install -y --no-install-recommends git ca-certificates
     - git config --global --add safe.directory "$CI_PROJECT_DIR"
+    - deploy/toolchain /
   script:
     # A merged results pipeline tests the merge with the target branch, and names that commit.
     - deploy/ci/gate.sh "$DEPTH" "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$BASELINE}"

@@ -4,7 +4,16 @@
 #
 # To skip the compilation, add --build-context package=FOLDER, where FOLDER contains the .deb for
 # Debian 12 and the image's architecture.
+FROM mambaorg/micromamba:2 AS conda
+COPY deploy/toolchain /tmp/
+RUN /tmp/toolchain /tmp/root
+
+FROM scratch AS toolchain
+COPY --from=conda /tmp/root /
+
 FROM debian:12 AS build
+COPY --from=toolchain /opt /opt
+COPY --from=toolchain /usr/local/bin /usr/local/bin
 WORKDIR /lockmark
 COPY . .
 # git for the revision, which results carry. Its version does not matter.

@@ -20,6 +20,7 @@ prepare_cross_root() {
     die "cross-compiling for arm64 requires Debian on x86-64"
   check_root_needs
   ensure_root "$cross_release" "$cross_root"
+  deploy/toolchain "$cross_root" arm64
   # The host's Debian suites include the security updates, which the bundled libraries need.
   # shellcheck disable=SC2016  # expanded by apt
   apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' 'Created-By: Packages' \
