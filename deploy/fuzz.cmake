@@ -6,7 +6,7 @@ option(LOCKMARK_FUZZ "Build the fuzzers, instrumented for libFuzzer" OFF)
 if(LOCKMARK_FUZZ)
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
     message(FATAL_ERROR "Fuzzers need clang 16 or newer, not ${CMAKE_CXX_COMPILER_ID} "
-      "${CMAKE_CXX_COMPILER_VERSION}. Select it with -DCMAKE_CXX_COMPILER=clang++-19")
+      "${CMAKE_CXX_COMPILER_VERSION}. Select it with -DCMAKE_CXX_COMPILER=clang++-22")
   endif()
   # The assertions are libstdc++'s, of views and containers, where no sanitizer sees a mistake.
   target_compile_definitions(lm_flags INTERFACE _GLIBCXX_ASSERTIONS)

@@ -53,7 +53,7 @@ launcher_packages=(
   openssh-server openssh-client openmpi-bin slurmctld slurmd slurm-client munge
 )
 # A clang with libFuzzer, which g++ has not. A newer one on PATH is preferred to it.
-fuzz_packages=(clang-19 libclang-rt-19-dev)
+fuzz_packages=(clang-22 libclang-rt-22-dev)
 lint_packages=(
   clang-tidy-22 clang-format-22 shellcheck python3-pip golang-go:go nodejs:node npm:npm
   ca-certificates
