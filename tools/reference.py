@@ -18,7 +18,8 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
-REGION = re.compile(r"^(<!-- tools/reference: (\S+) -->\n).*?^<!-- end -->", re.M | re.S)
+REGION = re.compile(r"^(<!-- tools/reference: (\S+) -->\n).*?^<!-- end -->",
+                    re.MULTILINE | re.DOTALL)
 
 # metrics.md describes these labels once, because nearly every metric has them.
 RUN_LABELS = {"backend", "lock", "topology", "scenario"}
@@ -98,7 +99,7 @@ def man_section(man: str, title: str) -> str:
 
 
 def man_entries(roff: str) -> list[Row]:
-    entries = re.findall(r"^\.TP\n(.*)((?:\n[^.].*)*)", roff, re.M)
+    entries = re.findall(r"^\.TP\n(.*)((?:\n[^.].*)*)", roff, re.MULTILINE)
     rows = [(code(from_roff(term)), prose(from_roff(text))) for term, text in entries]
     return [row for row in rows if "--help" not in row[0]]
 
@@ -204,7 +205,7 @@ def override_table(overrides: list[Json]) -> str:
 
 def job_summary(yaml: str) -> str:
     """The first sentence of the job's opening comment."""
-    comment = re.split(r"^(?!#)", yaml, maxsplit=1, flags=re.M)[0]
+    comment = re.split(r"^(?!#)", yaml, maxsplit=1, flags=re.MULTILINE)[0]
     text = " ".join(line.lstrip("# ") for line in comment.splitlines())
     return prose(re.split(r"(?<=[.?]) ", text)[0])
 

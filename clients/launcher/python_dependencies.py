@@ -24,7 +24,8 @@ from typing import Any
 MAX_SCANNED_FILES = 2000
 NAME_AND_EXTRAS = re.compile(r"(\w[\w.-]*)\s*(?:\[(.*?)\])?\s*(?:[=<>~!@(;]|$)")
 EXTRA_MARKER = re.compile(r"""\bextra\s*==\s*["'](.*?)["']""")
-CHANGES_PATH = re.compile(rb"^[^#\n]*\b(sys\.path\s*(\.(ins|app|ext)|\[.*=|\+?=)|addsitedir)", re.M)
+CHANGES_PATH = re.compile(rb"^[^#\n]*\b(sys\.path\s*(\.(ins|app|ext)|\[.*=|\+?=)|addsitedir)",
+                          re.MULTILINE)
 LOADERS = ("import_module", "__import__", "spec_from_file_location", "run_path", "run_module")
 BUILT_IN = ("__main__", *sys.builtin_module_names)
 STANDARD_LIBRARY = Path(sysconfig.get_path("stdlib"))
@@ -58,7 +59,7 @@ def modules_of(package: Any) -> set[str]:
     """The top-level modules of an installed package."""
     names = (package.read_text("top_level.txt") or "").split()
     if not names:
-        names = re.findall(r"^(\w+)(?:/.*)?\.py,", package.read_text("RECORD") or "", re.M)
+        names = re.findall(r"^(\w+)(?:/.*)?\.py,", package.read_text("RECORD") or "", re.MULTILINE)
     found = {name for name in names if name.isidentifier() and not name.startswith("__")}
     return found - {"test", "tests", "docs", "examples"} or {normalized(package.metadata["Name"])}
 

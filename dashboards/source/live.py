@@ -5,11 +5,40 @@ from grafana_foundation_sdk.builders import stat
 from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, run_events
-from panels import (Column, Query, bars, distribution, instant, lines, listing, log_lines, number,
-                    over_time, properties, shares, states)
-from promql import (LOCK_NAME, RUN, RUN_NAME, command_grade, in_progress, last, last_in_range,
-                    of_latest_run, per_run, per_second, rate, recent, renamed, series, throughput,
-                    while_measuring, without_warm_up)
+from panels import (
+    Column,
+    Query,
+    bars,
+    distribution,
+    instant,
+    lines,
+    listing,
+    log_lines,
+    number,
+    over_time,
+    properties,
+    shares,
+    states,
+)
+from promql import (
+    LOCK_NAME,
+    RUN,
+    RUN_NAME,
+    command_grade,
+    in_progress,
+    last,
+    last_in_range,
+    of_latest_run,
+    per_run,
+    per_second,
+    rate,
+    recent,
+    renamed,
+    series,
+    throughput,
+    while_measuring,
+    without_warm_up,
+)
 from runs import SPAN, commands, finished_runs, guarded_writes, run_filters, verdict
 from styles import BLUE, PLAIN, RED, YELLOW, Style
 

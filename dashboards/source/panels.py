@@ -3,14 +3,26 @@
 import re
 from dataclasses import dataclass
 from string import ascii_uppercase
-from typing import TypeVar
 
-from grafana_foundation_sdk.builders import (bargauge, common, heatmap, prometheus, stat,
-                                             statetimeline, table, timeseries, trend)
+from grafana_foundation_sdk.builders import (
+    bargauge,
+    common,
+    heatmap,
+    prometheus,
+    stat,
+    statetimeline,
+    table,
+    timeseries,
+    trend,
+)
 from grafana_foundation_sdk.builders.dashboard import FieldColor
 from grafana_foundation_sdk.models import common as options
-from grafana_foundation_sdk.models.dashboard import (DataSourceRef, DataTransformerConfig,
-                                                     DynamicConfigValue, FieldColorModeId)
+from grafana_foundation_sdk.models.dashboard import (
+    DataSourceRef,
+    DataTransformerConfig,
+    DynamicConfigValue,
+    FieldColorModeId,
+)
 from grafana_foundation_sdk.models.heatmap import HeatmapColorMode, HeatmapColorScale
 from grafana_foundation_sdk.models.prometheus import PromQueryFormat, QueryEditorMode
 from styles import Style
@@ -25,9 +37,6 @@ LABEL_WIDTHS = {"row": 350, "run": 180, "study": 260, "session": 180, "lock": 20
 IDENTIFIERS = ("session", "run")
 
 Query = prometheus.Dataquery
-AnyPanel = TypeVar("AnyPanel", bargauge.Panel, heatmap.Panel, stat.Panel, statetimeline.Panel,
-                   table.Panel, timeseries.Panel, trend.Panel)
-Styled = TypeVar("Styled", bargauge.Panel, stat.Panel, statetimeline.Panel, table.Panel)
 
 
 @dataclass(frozen=True)
@@ -66,14 +75,19 @@ def instant(expression: str, legend: str) -> Query:
     return Query().expr(expression).legend_format(legend).instant()
 
 
-def _panel(panel: AnyPanel, title: str, description: str, queries: list[Query]) -> AnyPanel:
+def _panel[
+    Panel: (bargauge.Panel, heatmap.Panel, stat.Panel, statetimeline.Panel, table.Panel,
+            timeseries.Panel, trend.Panel)
+](panel: Panel, title: str, description: str, queries: list[Query]) -> Panel:
     for letter, query in zip(ascii_uppercase, queries):
         panel.with_target(
             query.ref_id(letter).datasource(DATASOURCE).editor_mode(QueryEditorMode.CODE))
     return panel.title(title).description(description).datasource(DATASOURCE).interval("1s")
 
 
-def _styled(panel: Styled, style: Style) -> Styled:
+def _styled[
+    Panel: (bargauge.Panel, stat.Panel, statetimeline.Panel, table.Panel)
+](panel: Panel, style: Style) -> Panel:
     if style.decimals is not None:
         panel.decimals(style.decimals)
     return (panel.unit(style.unit).color_scheme(style.color_scheme())

@@ -5,8 +5,16 @@ from grafana_foundation_sdk.builders import stat, table
 from grafana_foundation_sdk.builders.dashboard import QueryVariable
 from layout import filters
 from panels import Column, answer, instant, listing
-from promql import (LOCK_NAME, command_grade, in_progress, last, last_in_range, or_no_grade, result,
-                    series)
+from promql import (
+    LOCK_NAME,
+    command_grade,
+    in_progress,
+    last,
+    last_in_range,
+    or_no_grade,
+    result,
+    series,
+)
 
 LOCK = "lock, topology"
 # The columns for the headline metrics, which lockmark exports as the terminal shows them.

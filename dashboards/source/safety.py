@@ -15,8 +15,8 @@ KINDS = [
     ("Stale tokens", "stale_token", styles.VIOLATIONS,
      "Grants whose fencing token was not higher than the previous token."),
     ("Lost updates", "lost_update", styles.VIOLATIONS,
-     "Writes or commits that overwrote a concurrent one. Those of a control are no violations, and "
-     "appear under Guarded writes."),
+     ("Writes or commits that overwrote a concurrent one. Those of a control are no violations, "
+      "and appear under Guarded writes.")),
     ("Reentrancy failures", "broken_promise", styles.VIOLATIONS,
      "Nested acquires or releases that a reentrant lock refused."),
     ("Possible overlaps", "possible", styles.DOUBTS,

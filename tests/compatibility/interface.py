@@ -69,15 +69,16 @@ class Lockmark:
 def names(lockmark):
     """Flags with their choices, locks with their topologies, and other names that users type."""
     found = {}
-    for command in re.findall(r"^  (\w+)  ", lockmark.output("--help"), re.M):
+    for command in re.findall(r"^  (\w+)  ", lockmark.output("--help"), re.MULTILINE):
         flags = found[f"flags of {command}"] = set()
-        for flag, kind in re.findall(r"^  (-\S+) ?(\S*)", lockmark.output(command, "--help"), re.M):
+        usage = lockmark.output(command, "--help")
+        for flag, kind in re.findall(r"^  (-\S+) ?(\S*)", usage, re.MULTILINE):
             flags.update(flag.split(","))
             for choices in re.findall(r"\{(.*)\}", kind):
                 flags.update(f"{flag}={choice}" for choice in choices.split(","))
     for lock in json.loads(lockmark.output("list", "--format", "json")):
         found[f"topologies of {lock['lock']}"] = set(lock["topologies"])
-    found["claims"] = set(re.findall(r"^\d\w*", lockmark.output("claims", "--list"), re.M))
+    found["claims"] = set(re.findall(r"^\d\w*", lockmark.output("claims", "--list"), re.MULTILINE))
     # A description follows each name: in parentheses in older releases, otherwise in a column.
     found["local topologies"] = set(re.findall(
         r"\b((?:redis|zookeeper|etcd|mysql|postgres)[-\w]*) [( ]", lockmark.output("up", "--help")))
@@ -105,7 +106,7 @@ def run_with_pushgateway(lockmark, *arguments):
     class Gateway(http.server.BaseHTTPRequestHandler):
         def do_PUT(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
-            for name, pairs in re.findall(r"^(lockmark_\w+)(.*)", body, re.M):
+            for name, pairs in re.findall(r"^(lockmark_\w+)(.*)", body, re.MULTILINE):
                 labels.setdefault(name, set()).update(re.findall(r'[{,](\w+)="', pairs))
             self.send_response_only(200)
             self.end_headers()
@@ -151,4 +152,4 @@ def documented_metrics(source):
     if not path.exists():  # an older release
         path = Path(source) / "dashboards/METRICS.md"
     page = path.read_text(encoding="utf-8")
-    return set(re.findall(r"^\| `(lockmark_\w+)", page, re.M))
+    return set(re.findall(r"^\| `(lockmark_\w+)", page, re.MULTILINE))

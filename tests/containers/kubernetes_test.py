@@ -128,7 +128,7 @@ class Manifests(Case):
         self.assertEqual(exit_statuses("coordinator"), [3])
         self.assertEqual(exit_statuses("agent"), [0, 0, 137])
         index = victim["metadata"]["annotations"]["batch.kubernetes.io/job-completion-index"]
-        self.assertRegex(log(), re.compile(f"INVALID.*agent-{index}", re.S))
+        self.assertRegex(log(), re.compile(f"INVALID.*agent-{index}", re.DOTALL))
 
 
 if __name__ == "__main__":

@@ -40,7 +40,8 @@ def wait_for(condition, what):
 
 def from_manual(text):
     """The one block of commands in docs/containers.md that contains this text."""
-    blocks = re.findall(r"```(?:ba)?sh\n(.*?)```", (ROOT / "docs/containers.md").read_text(), re.S)
+    manual = (ROOT / "docs/containers.md").read_text()
+    blocks = re.findall(r"```(?:ba)?sh\n(.*?)```", manual, re.DOTALL)
     [block] = [block for block in blocks if text in block]
     return block
 

@@ -32,7 +32,7 @@ class Quick(Case):
             return ""
 
     def instances(self):
-        return set(re.findall(r'^lockmark_.*\binstance="([^"]*)"', self.metrics(), re.M))
+        return set(re.findall(r'^lockmark_.*\binstance="([^"]*)"', self.metrics(), re.MULTILINE))
 
     def push(self, group="", **variables):
         done = self.call("run", "small.yaml", "--on", "memory:", "--push", self.url + group,

@@ -18,7 +18,7 @@ def settings(*pairs):
 def declared_overrides(backend):
     page = (ROOT / f"docs/reference/{backend}.md").read_text()
     table = page.split(f"overrides-{backend} -->")[1].split("<!-- end -->")[0]
-    return set(re.findall(r"`(\w+)`", " ".join(re.findall(r"^\|([^|]*)", table, re.M))))
+    return set(re.findall(r"`(\w+)`", " ".join(re.findall(r"^\|([^|]*)", table, re.MULTILINE))))
 
 
 class Settings(Case):

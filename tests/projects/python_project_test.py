@@ -13,7 +13,7 @@ from project_case import HERE, ON_REDIS, ProjectCase, main
 
 ROOT = HERE.parents[1]
 MANUAL = (ROOT / "docs/clients/python.md").read_text()
-OWN_LOCK, SCOPED_LOCK = re.findall(r"```python\n(.*?)```", MANUAL, re.S)
+OWN_LOCK, SCOPED_LOCK = re.findall(r"```python\n(.*?)```", MANUAL, re.DOTALL)
 ADAPTER = "benchmarks/my_lock.py"
 LOCKS = "src/shop/locks.py"
 PIP = (sys.executable, "-m", "pip", "--quiet")

@@ -57,7 +57,7 @@ class SlowLock(lockmark.Adapter):
     def acquire(self, call):
         number = next(self.acquires)
         if self.cause == "logs_errors" and number % 5 == 0:
-            logging.error("no slot is free for %s, raise slotCount", call.name)
+            logging.error("no slot is free for %s, raise slotCount", call.name)  # noqa: LOG015
             return None
         self.misbehave(number)
         if local_lock := self.local_lock(call):

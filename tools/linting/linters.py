@@ -1,6 +1,7 @@
 """The linters and type checkers. Python and npm tools are installed under build/ on first use."""
 
 import hashlib
+import json
 import re
 import shutil
 import sys
@@ -109,13 +110,16 @@ def _eslint(files: list[Path]) -> bool:
 
 def _tsc(files: list[Path]) -> bool:
     modules = _node_modules()
-    return passes(
-        modules / ".bin/tsc",
-        *("--noEmit", "--strict", "--allowJs", "--checkJs", "--skipLibCheck"),
-        *("--target", "es2022", "--module", "preserve", "--moduleDetection", "force"),
-        *("--baseUrl", modules, "--typeRoots", modules / "@types", "--types", "node"),
-        *files,
-    )
+    options = {
+        **dict.fromkeys(("noEmit", "strict", "allowJs", "checkJs", "skipLibCheck"), True),
+        "target": "es2022", "module": "preserve", "moduleDetection": "force",
+        "paths": {"*": [f"{modules}/*"]}, "types": ["node"],
+    }
+    # `paths` has no command-line flag.
+    project = modules.parent / "tsconfig.json"
+    project.write_text(json.dumps(
+        {"compilerOptions": options, "files": [str(file.resolve()) for file in files]}))
+    return passes(modules / ".bin/tsc", "--project", project)
 
 
 LINTERS = [

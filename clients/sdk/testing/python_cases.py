@@ -232,5 +232,6 @@ class Stub(unittest.TestCase):
             print(json.dumps({type(o).__name__: public(o) for o in objects}))
         """
         folder = LAUNCH.parent / "sdk/python"
-        done = subprocess.run([sys.executable, "-c", program], cwd=folder, capture_output=True)
+        done = subprocess.run([sys.executable, "-c", program], cwd=folder, capture_output=True,
+                              check=False)
         self.assertEqual(declared, json.loads(done.stderr))

@@ -39,7 +39,8 @@ class Projects(unittest.TestCase):
 
     def command(self, *words, cwd="", status=0, **variables):
         env = {**os.environ, "LOCKMARK_PYTHON": "", "VIRTUAL_ENV": "", **variables}
-        done = subprocess.run(words, cwd=self.root / cwd, env=env, capture_output=True, text=True)
+        done = subprocess.run(words, cwd=self.root / cwd, env=env, capture_output=True, text=True,
+                              check=False)
         self.assertEqual(done.returncode, status, done.stderr)
         return (done.stderr if status else done.stdout).strip()
 
@@ -91,7 +92,7 @@ class Projects(unittest.TestCase):
                     ("RECORD", ""),
                 ):
                     wheel.writestr(f"wire-{version}.dist-info/{name}", text)
-        settings = dict(PIP_USER="1", PIP_REQUIRE_VIRTUALENV="1", PIP_NO_INDEX="1")
+        settings = {"PIP_USER": "1", "PIP_REQUIRE_VIRTUALENV": "1", "PIP_NO_INDEX": "1"}
         links = self.root.as_uri()
         output = self.command(LAUNCH, "a/benchmarks/lock.py", PIP_FIND_LINKS=links, **settings)
         self.assertRegex(output, "^wire1 ")

@@ -163,7 +163,7 @@ class Client:
             self.forget(call._place)
         if result is not None and not result:
             return {"outcome": "refused", "why": "not_owner"}
-        reply = self._grant(call) if op == "renew" else {"outcome": "granted"}
+        reply: dict[str, Any] = self._grant(call) if op == "renew" else {"outcome": "granted"}
         if result is None:
             reply["confirmed"] = False
         return reply

@@ -38,7 +38,7 @@ class ThreadWorker(Worker):
         self.wake_up.acquire(timeout=seconds)
 
     async def let_others_run(self) -> None:
-        time.sleep(0)
+        time.sleep(0)  # noqa: ASYNC251 (each client has a thread, and there is no event loop)
 
     def cancel(self, is_running: Callable[[], bool]) -> None:
         """A thread cannot be interrupted, so the adapter has to watch `cancelled`."""
