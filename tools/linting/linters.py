@@ -32,6 +32,7 @@ class Linter:
 def _installed(manifests: list[Path], install: Callable[[Path], object]) -> Path:
     """Return the folder with the tools that this version of the manifests lists."""
     digest = hashlib.sha256(b"".join(manifest.read_bytes() for manifest in manifests))
+    digest.update(sys.implementation.cache_tag.encode())  # mypy is compiled for one Python
     folder = Path("build/linters", digest.hexdigest()[:12]).resolve()
     complete = folder / "complete"
     if not complete.exists():
