@@ -3,11 +3,12 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 
-	"github.com/compose-spec/compose-go/cli"
+	"github.com/compose-spec/compose-go/v2/cli"
 )
 
 func check(file string) error {
@@ -17,7 +18,7 @@ func check(file string) error {
 	if err != nil {
 		return err
 	}
-	project, err := cli.ProjectFromOptions(options)
+	project, err := options.LoadProject(context.Background())
 	if err != nil {
 		return err
 	}

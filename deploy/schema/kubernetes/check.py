@@ -6,7 +6,7 @@ import kubernetes_validate
 import yaml
 
 # The first in which agents.yaml's podReplacementPolicy works by default, and the newest.
-VERSIONS = ["1.29", "1.31"]
+VERSIONS = ["1.29", "1.37"]
 
 
 def problems(resource):
