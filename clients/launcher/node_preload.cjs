@@ -19,7 +19,7 @@ function checkHooks(hooks, probe) {
     // A missing or ignored hook can also make the probe throw.
   }
   const problem = `cannot load the adapter: Node.js ${process.version} lacks or ignores ${hooks}`;
-  fs.writeSync(2, `lockmark: ${problem}; put Node.js 20, 22 or 24 first on PATH\n`);
+  fs.writeSync(2, `lockmark: ${problem}; put Node.js 20, 22, 24 or 26 first on PATH\n`);
   process.exit(2);
 }
 module.exports = { checkHooks };
