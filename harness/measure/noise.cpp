@@ -103,12 +103,13 @@ double stalls::time_share(double ns) const {
 }
 
 // A long stall leaves wake-ups with every delay up to its length, so the share of those in a range
-// of delays, divided by the width of that range, is the rate of such stalls.
+// of delays, divided by the width of that range, is the rate of such stalls. A narrow range may
+// have no wake-up by chance, so the rate is never less than that of longer stalls.
 double stalls::rate(double ns) const {
   if (ns >= longest_ns() || window_ns <= 0) return 0;
   const auto frozen =
       std::ranges::count_if(freezes_ns, [ns](double length) { return length > ns; });
-  return std::max({1 / window_ns, static_cast<double>(frozen) / (workers * window_ns),
+  return std::max({1 / window_ns, static_cast<double>(frozen) / (workers * window_ns), rate(2 * ns),
                    (late_wake_share(*this, ns) - late_wake_share(*this, 2 * ns)) / ns});
 }
 

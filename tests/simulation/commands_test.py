@@ -54,7 +54,7 @@ class Commands(unittest.TestCase):
         self.play("capacity", range(8))
 
     def test_healthy_systems_get_a_plain_pass_on_a_mildly_noisy_host(self):
-        seen = self.play("noisy_run", [*range(80), 189, 60337])
+        seen = self.play("noisy_run", [*range(80), 189, 379, 60337])
         self.assertGreaterEqual(seen["plain"], 0.95 * seen["mild"], seen)
 
     def test_clear_questions_get_an_answer_on_a_mildly_noisy_host(self):
