@@ -6,8 +6,7 @@ import lockmark.Adapter;
 import lockmark.Call;
 import lockmark.Setup;
 import redis.clients.jedis.DefaultJedisClientConfig;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisPooled;
+import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.params.SetParams;
 
 public class MyLock extends Adapter<String> {
@@ -15,7 +14,7 @@ public class MyLock extends Adapter<String> {
   static final String RELEASE = IF_OWNER + "return redis.call('DEL', KEYS[1])";
   static final String RENEW = IF_OWNER + "return redis.call('PEXPIRE', KEYS[1], ARGV[2])";
 
-  private JedisPooled redis;
+  private RedisClient redis;
 
   @Override
   public void connect(Setup setup) {
@@ -25,7 +24,8 @@ public class MyLock extends Adapter<String> {
         .password(setup.password.isEmpty() ? null : setup.password)
         .database(setup.path.isEmpty() ? 0 : Integer.parseInt(setup.path)).ssl(setup.tls)
         .socketTimeoutMillis((int) Math.min(1000, setup.lease.toMillis() / 2));
-    redis = new JedisPooled(new HostAndPort(setup.host, setup.port), config.build());
+    redis = RedisClient.builder().hostAndPort(setup.host, setup.port)
+        .clientConfig(config.build()).build();
     redis.getPool().setMaxTotal(setup.clients + 1);
     redis.ping();
     setup.features.add("validity");

@@ -1,5 +1,7 @@
 module my_mysql_lock
 
-go 1.21
+go 1.27
 
-require github.com/go-sql-driver/mysql v1.8.1
+require github.com/go-sql-driver/mysql v1.11.0
+
+require filippo.io/edwards25519 v1.2.0 // indirect
