@@ -49,5 +49,9 @@ if (Object.values(modules).some(({ isEsm, code = "" }) => isEsm || /\bimport\(/.
   require("./register_hook.cjs");
   register(pathToFileURL(path.join(__dirname, "node_typescript_hook.mjs")));
 }
+// The loader's own frames would push a failed import out of a stack trace of the usual length.
+const usualLimit = Error.stackTraceLimit;
+const loadingLimit = (Error.stackTraceLimit *= 3);
 if (modules[adapter].isEsm) import(pathToFileURL(adapter).href);
 else loader._load(adapter, null, true);
+if (Error.stackTraceLimit === loadingLimit) Error.stackTraceLimit = usualLimit;
