@@ -398,8 +398,10 @@ constexpr auto sentences = std::to_array<sentence>({
              finding_type::waited_for_client},
     sentence{"locks_not_held",
              "{} of {} granted locks were not held at their release, although no fault "
-             "explains it and the lease had not ended; check that the client takes the lock",
-             "没有可解释的故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；请检查客户端是否真的加锁",
+             "explains it and the lease had not ended; the cause is not known: the client may "
+             "not take the lock, or a proxy or the server may lose it or misreport the release",
+             "没有可解释的故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；原因不明："
+             "可能是客户端没有真正加锁，也可能是代理或服务器丢失了锁或误报了释放结果",
              finding_type::locks_not_held},
     sentence{"failover",
              "a failover that lockmark did not cause moved the primary from {} to {}",

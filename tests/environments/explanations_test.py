@@ -135,7 +135,7 @@ class Quick(Explained):
             servers.pids[name], 10, "many_keys", "--on", servers.url, "--lock", "redis/redisson_red",
             "--rate", "20/s", "--duration", "8s")
         self.assertIn(f"127.0.0.1:{servers.ports[name]}", causes(run))
-        self.assertNotIn("check that the client takes the lock", text)
+        self.assertNotIn("the client may not take the lock", text)
 
     def test_what_if_finds_the_pool(self):
         done = self.call("run", self.job(SMALL_POOL), "--on", "local:postgres", "--clients", "24", "--what-if",
