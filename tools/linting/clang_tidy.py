@@ -1,5 +1,6 @@
 """Runs clang-tidy in batches, and skips batches that have already passed in any checkout."""
 
+import functools
 import hashlib
 import json
 import os
@@ -80,6 +81,12 @@ def _batches(files: list[Path], commands: dict[Path, str]) -> list[list[Path]]:
     return sorted(groups.values(), key=len, reverse=True)
 
 
+@functools.cache
+def _gcc_folder() -> Path:
+    """Return the GCC whose headers the compiler uses. clang-tidy by itself may choose another."""
+    return Path(require(COMPILER, "-print-libgcc-file-name").strip()).parent
+
+
 def _check(batch: list[Path], selected: list[Path], compile_command: str, passed: Path) -> bool:
     inputs = sorted(_with_includes(batch))
     reported = "|".join(re.escape(str(file)) for file in inputs if file in selected)
@@ -87,6 +94,7 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str, passed
         CLANG_TIDY,
         f"-p={BUILD}",
         "--quiet",
+        f"--extra-arg=--gcc-install-dir={_gcc_folder()}",
         f"--header-filter=(^|/)({reported})$",
         str(batch[0]),
         *(f"--extra-arg=-include{file.resolve()}" for file in batch[1:]),
