@@ -71,6 +71,10 @@ bool has_backlog_passed(const result& r) {
   return r.self.unserved_share <= tail_share && (!is_short || r.self.queued_share < most_share);
 }
 
+bool served_only_warmup(const result& r) {
+  return r.totals.counts.answered() == 0 && r.grants_in_all > 0;
+}
+
 bool lacks_clients(const result& r) {
   return r.verdict.saturated && r.self.least_clients > static_cast<double>(r.job.clients_in_all());
 }
@@ -123,7 +127,8 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
 // This is arithmetic, so it holds on any machine.
 std::optional<cause> find_overloaded_key(const result& r) {
   const bool has_known_load = r.job.arrives_by_rate() && !r.job.has_timeline() && !r.paced;
-  if (!has_known_load || key_utilization(r) == 0 || r.found.waits.contended <= 0)
+  const bool saw_queue = key_utilization(r) > 0 && r.found.waits.contended > 0;
+  if (!has_known_load || !holders_take_turns(r) || !(saw_queue || served_only_warmup(r)))
     return std::nullopt;
   const std::vector<config::key_load> keys = config::key_loads_of(r.job);
   if (keys.empty() || keys[0].share < tail_share) return std::nullopt;

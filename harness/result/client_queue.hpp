@@ -16,6 +16,9 @@ bool has_backlog_passed(const result& r);
 // Whether the clients could not deliver the rate even if the lock were as fast as without load.
 bool lacks_clients(const result& r);
 
+// Whether attempts of the warm-up were granted, and none of the window was answered.
+bool served_only_warmup(const result& r);
+
 // Nothing unless more clients would have served the arrivals that waited for one.
 std::optional<cause> find_client_limit(const result& r, const wait_analysis& waits);
 

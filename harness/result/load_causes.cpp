@@ -144,11 +144,14 @@ std::optional<message> arrivals_without_contention(const result& r) {
                            : "--set load.loop=poisson"}};
 }
 
+bool holders_take_turns(const result& r) {
+  return r.holders > 0 && r.job.read_share == 0 && !r.lock_has.has(feature::optimistic) &&
+         !r.job.has_private_keys();
+}
+
 double key_utilization(const result& r) {
   const stats::histogram& holds = r.totals[series::hold];
-  const bool excludes =
-      r.holders > 0 && r.job.read_share == 0 && !r.lock_has.has(feature::optimistic);
-  if (holds.empty() || !excludes || r.job.has_private_keys()) return 0;
+  if (holds.empty() || !holders_take_turns(r)) return 0;
   const auto keys = static_cast<double>(r.job.key_count());
   return std::min(1.0, r.tps() * config::mean_keys_per_attempt(r.job) * holds.mean_ns() / 1e9 /
                            (keys * r.holders));

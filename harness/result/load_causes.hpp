@@ -10,6 +10,9 @@ namespace lockmark::run {
 // Whether an acquire of a free key takes longer under this load than alone.
 bool calls_slow_each_other(const wait_analysis& waits);
 
+// Whether the clients share keys, and each key admits a limited number of them.
+bool holders_take_turns(const result& r);
+
 // The share of the time in which all permits of all keys were in use. 0 if more clients bring more
 // keys, or if holders need not wait for each other.
 double key_utilization(const result& r);

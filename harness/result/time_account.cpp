@@ -338,9 +338,20 @@ std::optional<cause> cause_without_account(const result& r) {
     return find_deadlocks(r, 0).value_or(
         cause{cause_kind::unknown, {"bottleneck_burst_with_fault", {}}});
   }
-  // The clients may have spent the whole window on the backlog of the warm-up.
-  if (r.grants_in_all > 0 && lacks_clients(r)) return find_client_limit(r, wait_analysis(r));
   return find_deadlocks(r, 0);
+}
+
+// No wait was measured, so only the job's arithmetic can name a limit.
+std::vector<cause> causes_of_warmup_backlog(const result& r) {
+  const std::optional<cause> key = find_overloaded_key(r);
+  std::vector<cause> found;
+  if (key) found.push_back(*key);
+  if (lacks_clients(r) && !(key && r.job.key_count() == 1)) {
+    if (const auto clients = find_client_limit(r, wait_analysis(r))) found.push_back(*clients);
+  } else if (const auto deadlocks = find_deadlocks(r, 0)) {
+    found.insert(found.begin(), *deadlocks);
+  }
+  return found;
 }
 
 }  // namespace
@@ -364,6 +375,8 @@ time_account account_for_time(const result& r) {
     return account;
   } else if (r.totals.counts.answered() > 0 && (r.job.burst == 0 || r.faults.empty())) {
     account = accountant(r).settle();
+  } else if (served_only_warmup(r)) {
+    account.named = causes_of_warmup_backlog(r);
   } else if (const std::optional<cause> found = cause_without_account(r)) {
     account.named.push_back(*found);
   }

@@ -110,6 +110,16 @@ class Quick(Explained):
         self.assertRegex(causes(run), "^a hot key: the hottest key needs 235/s, and its holds allow 50/s")
         self.assertNotIn("nothing was saturated", text)
 
+    def test_a_key_that_cannot_fit_is_named_behind_the_backlog_of_the_warmup(self):
+        job = self.job("{load: {loop: open, rate: 3000/s, instances: 2, clients: 16}, hold: 20ms, "
+                       "wait: 200ms, warmup: 3s, stop: {duration: 1s}}")
+        for keys, first in (("zipf(100000, 0.99)", "a hot key"), ("one", "a hot key"),
+                            ("unique", "too few clients")):
+            with self.subTest(keys):
+                run, _ = self.measure(job, "--on", "memory:", "--keys", keys)
+                self.assertRegex(causes(run), f"^{first}: ")
+                self.assertEqual("too few clients" in causes(run), keys != "one")
+
     def test_the_waiters_of_one_key_occupy_a_pool_but_not_the_clients(self):
         run, _ = self.measure(self.job(SHARED_POOL), "--on", "local:mysql", "--lock", "mysql/for_update")
         self.assertIn("(uploader) occupied the pool of 10", causes(run))
