@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(lockmark VERSION 0.1.0 LANGUAGES CXX
+project(lockmark VERSION 1.0.0 LANGUAGES CXX
   DESCRIPTION "Benchmarks distributed locks on real clusters")
 
 include(deploy/package/compiler.cmake)

@@ -1,9 +1,9 @@
 # Installs a lockmark package and runs `lockmark gate`. The summary appears on the workflow run's
 # page and as a comment on the pull request.
 #
-#   - uses: OWNER/lockmark/deploy/package/action@v0.1.0
+#   - uses: OWNER/lockmark/deploy/package/action@v1.0.0
 #     with:
-#       package: https://github.com/OWNER/lockmark/releases/download/v0.1.0/FILE
+#       package: https://github.com/OWNER/lockmark/releases/download/v1.0.0/FILE
 #       arguments: |
 #         contended
 #         --on=local:redis
