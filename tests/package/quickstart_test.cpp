@@ -17,6 +17,8 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
+constexpr const char* measures = "lockmark table --quick --brief --out runs/quickstart\n";
+
 class quickstart : public testing::Test {
  protected:
   quickstart() {
@@ -27,6 +29,10 @@ class quickstart : public testing::Test {
       fs::create_directories((clone_ / file).parent_path());
       fs::copy(file, clone_ / file);
     }
+    git({"init", "--quiet"});
+    git({"add", "--all"});
+    git({"-c", "user.name=Tester", "-c", "user.email=tester@example.org", "commit", "--quiet",
+         "--message", "State"});
     stand_in(bin_ / "dpkg-query", R"([ "${@: -1}" = "$ABSENT" ] || echo -n installed)");
     stand_in(bin_ / "apt-get", R"(echo "'http://mirror/a.deb' a.deb 12300000 MD5Sum:0")");
     stand_in(bin_ / "cmake", R"(case "$*" in
@@ -35,7 +41,12 @@ class quickstart : public testing::Test {
     esac)");
     stand_in(bin_ / "c++", "echo '#define __GNUC__ 16'");
     set_system("debian", "12");
-    stand_in(clone_ / "build/release/bin/lockmark", lockmark_of("9.9.9"));
+    stand_in(clone_ / "build/release/bin/lockmark", lockmark_of("unknown"));
+  }
+
+  std::string git(std::vector<std::string> words) const {
+    words.insert(words.begin(), {"git", "-C", clone_.string()});
+    return output_of(words, dir_.path());
   }
 
   void set_system(const char* id, const char* release) const {
@@ -44,7 +55,7 @@ class quickstart : public testing::Test {
 
   // Leaves only the stand-ins and basic tools in PATH: no compiler, no Redis and no apt.
   void hide_system_programs() {
-    for (const char* tool : {"bash", "cat", "dirname", "grep", "readlink", "sed", "sort"}) {
+    for (const char* tool : {"bash", "cat", "dirname", "git", "grep", "readlink", "sed", "sort"}) {
       fs::create_symlink(fs::path("/bin") / tool, bin_ / tool);
     }
     fs::remove(bin_ / "c++");
@@ -80,17 +91,23 @@ class quickstart : public testing::Test {
     fs::permissions(file, fs::perms::owner_all);
   }
 
-  // One that says this version, and where it was called.
-  static std::string lockmark_of(const std::string& version) {
-    return fmt::format(R"(if [ "$1" = --version ]; then echo {}; else echo "$0 $*"; fi)", version);
+  // A lockmark that reports this revision, and prints any other call.
+  static std::string lockmark_of(const std::string& revision) {
+    return fmt::format(R"(case "$*" in
+      "--version --verbose") printf 'lockmark 1.0.0\nrevision  %s\ncompiler  GNU\n' '{}' ;;
+      *) echo "$0 $*" ;;
+    esac)",
+                       revision);
   }
 
-  // That of this clone.
-  std::string version() const {
-    const std::string text = read_text(clone_ / "CMakeLists.txt");
-    const std::string before = "project(lockmark VERSION ";
-    const auto from = text.find(before) + before.size();
-    return text.substr(from, text.find(' ', from) - from);
+  std::string clone_revision() const { return git({"rev-parse", "HEAD"}).substr(0, 40); }
+
+  void expect_a_build_because(const std::string& reason) const {
+    const ended e = start();
+    EXPECT_EQ(e.status, 0) << e.err;
+    EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("/lockmark: {}.\n", reason)),
+                             HasSubstr("* build lockmark"),
+                             HasSubstr(fmt::format("build/release/bin/{}", measures))));
   }
 
   ended start(std::vector<std::string> words = {}, const std::string& absent = "") const {
@@ -112,14 +129,12 @@ class quickstart : public testing::Test {
   std::string path_ = bin_.string() + ":/usr/bin:/bin";
 };
 
-constexpr const char* measures = "lockmark table --quick --brief --out runs/quickstart\n";
-
 TEST_F(quickstart, builds_where_nothing_is_installed) {
   const ended e = start();
   EXPECT_EQ(e.status, 0) << e.err;
   EXPECT_THAT(e.out, AllOf(HasSubstr("* build lockmark, which takes several minutes"),
                            HasSubstr("3 to 6 minutes\n* save the results in runs/quickstart"),
-                           Not(HasSubstr("install packages")),
+                           Not(HasSubstr("install packages")), Not(HasSubstr("Not using")),
                            HasSubstr(fmt::format("build/release/bin/{}", measures)),
                            HasSubstr(": build/release/bin/lockmark try\n")));
   EXPECT_THAT(builds(), HasSubstr("--build --preset release"));
@@ -134,30 +149,57 @@ TEST_F(quickstart, ends_by_reporting_that_locks_were_not_measured) {
                            Not(HasSubstr("Finished in")), Not(HasSubstr("report.html"))));
 }
 
-TEST_F(quickstart, takes_the_installed_one_of_the_same_version) {
-  stand_in(bin_ / "lockmark", lockmark_of(version()));
+TEST_F(quickstart, takes_the_installed_one_of_the_same_revision) {
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
   const ended e = start();
   EXPECT_EQ(e.status, 0) << e.err;
   const std::string path = (bin_ / "lockmark").string();
-  EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("* use {}, version {}", path, version())),
+  EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("* use {}, which has this clone's", path)),
                            Not(HasSubstr("* build lockmark")),
                            HasSubstr(fmt::format("{}/{}", bin_.string(), measures)),
                            HasSubstr(": lockmark try\n")));
   EXPECT_EQ(builds(), "");
 }
 
-TEST_F(quickstart, builds_if_told_to_or_the_installed_one_is_another) {
-  stand_in(bin_ / "lockmark", lockmark_of(version()));
+TEST_F(quickstart, builds_if_told_to) {
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
   EXPECT_THAT(start({"--build"}).out, HasSubstr("* build lockmark"));
-  stand_in(bin_ / "lockmark", lockmark_of("9.9.9"));
-  EXPECT_THAT(start().out, HasSubstr("* build lockmark"));
+}
+
+TEST_F(quickstart, builds_if_the_installed_one_has_another_revision) {
+  stand_in(bin_ / "lockmark", lockmark_of(std::string(40, 'a')));
+  expect_a_build_because("it has revision aaaaaaaaaaaa, but this clone has " +
+                         clone_revision().substr(0, 12));
+}
+
+TEST_F(quickstart, builds_if_either_has_uncommitted_changes) {
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision() + ", with uncommitted changes"));
+  expect_a_build_because("it was built with uncommitted changes");
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
+  std::ofstream(clone_ / "CMakeLists.txt", std::ios::app) << "# An edit\n";
+  expect_a_build_because("this clone has uncommitted changes");
+}
+
+TEST_F(quickstart, builds_if_the_installed_one_reports_no_revision) {
+  for (const std::string& script :
+       {lockmark_of("unknown"), std::string("echo 0.1.0"), std::string("exit 2")}) {
+    stand_in(bin_ / "lockmark", script);
+    expect_a_build_because("it does not report its revision");
+  }
+}
+
+TEST_F(quickstart, builds_in_a_source_tree_without_git) {
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
+  // A repository around the tree does not count.
+  fs::rename(clone_ / ".git", dir_ / ".git");
+  expect_a_build_because("git cannot report this folder's revision");
 }
 
 // README puts it on PATH, and a pull does not build it.
 TEST_F(quickstart, builds_its_own_again) {
-  stand_in(clone_ / "build/release/bin/lockmark", lockmark_of(version()));
+  stand_in(clone_ / "build/release/bin/lockmark", lockmark_of(clone_revision()));
   fs::create_symlink(clone_ / "build/release/bin/lockmark", bin_ / "lockmark");
-  EXPECT_THAT(start().out, HasSubstr("* build lockmark"));
+  expect_a_build_because("it is inside this clone, and may be older than the sources");
 }
 
 TEST_F(quickstart, installs_nothing_without_an_answer) {
@@ -170,7 +212,7 @@ TEST_F(quickstart, installs_nothing_without_an_answer) {
 
 TEST_F(quickstart, needs_no_compiler_beside_an_installed_one) {
   EXPECT_EQ(start({}, "g++").status, 2);
-  stand_in(bin_ / "lockmark", lockmark_of(version()));
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
   EXPECT_EQ(start({}, "g++").status, 0);
 }
 
@@ -234,7 +276,7 @@ TEST_F(quickstart, installs_nothing_if_an_apt_package_is_too_old_or_unavailable)
 TEST_F(quickstart, asks_only_for_servers_on_an_unknown_system_with_lockmark_installed) {
   fs::remove(dir_ / "os-release");
   hide_system_programs();
-  stand_in(bin_ / "lockmark", lockmark_of(version()));
+  stand_in(bin_ / "lockmark", lockmark_of(clone_revision()));
   const ended e = start();
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, AllOf(HasSubstr("Redis: redis-server"), HasSubstr("etcd: etcd"),
