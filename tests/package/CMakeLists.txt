@@ -11,5 +11,6 @@ target_compile_definitions(package_test PRIVATE LOCKMARK_BUILD="${PROJECT_BINARY
 end_to_end_test(pip_install_test SOURCES pip_install_test.cpp LABELS exhaustive)
 # It compiles the whole program on all cores, which starves the servers of other tests.
 set_tests_properties(pip_install_test PROPERTIES TIMEOUT 1800 RUN_SERIAL TRUE)
+script_test(version_test version_test.py LABELS smoke)
 script_test(action_test action_test.py LABELS server)
 script_test(action_install_test action_install_test.py LABELS server)

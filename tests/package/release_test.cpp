@@ -18,13 +18,10 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::StartsWith;
 
-constexpr const char* files[] = {"release",
-                                 "CHANGELOG.md",
-                                 "CMakeLists.txt",
-                                 "deploy/shell.sh",
-                                 "deploy/progress.sh",
-                                 "docs/install.md",
-                                 "deploy/package/action/action.yml"};
+constexpr const char* files[] = {"release",         "CHANGELOG.md",
+                                 "CMakeLists.txt",  "clients/sdk/node/lockmark/package.json",
+                                 "deploy/shell.sh", "deploy/progress.sh",
+                                 "docs/install.md", "deploy/package/action/action.yml"};
 
 class releasing : public testing::Test {
  protected:
@@ -36,6 +33,11 @@ class releasing : public testing::Test {
     git({"init", "--quiet"});
     git({"config", "user.name", "Tester"});
     git({"config", "user.email", "tester@example.org"});
+    commit_an_entry();
+  }
+
+  void commit_an_entry() const {
+    replace("CHANGELOG.md", "## Unreleased\n", "## Unreleased\n\n* **New**: something.\n");
     commit();
   }
 
@@ -92,8 +94,9 @@ TEST_F(releasing, edits_the_changelog_and_each_place_that_names_the_version) {
               StartsWith(changes.substr(0, changes.find(heading)) + heading + "\n## 7.8.9 (20"));
   EXPECT_THAT(edited, testing::EndsWith(")\n" + below));
   EXPECT_THAT(text("CMakeLists.txt"), HasSubstr("\nproject(lockmark VERSION 7.8.9 LANGUAGES"));
-  EXPECT_THAT(text("docs/install.md"),
-              AllOf(HasSubstr("lockmark_7.8.9-1+deb12_amd64.deb"), Not(HasSubstr("0.1.0"))));
+  EXPECT_THAT(text("docs/install.md"), AllOf(HasSubstr("lockmark_7.8.9-1+deb12_amd64.deb"),
+                                             HasSubstr("/v7.8.9/lockmark-7.8.9-linux-")));
+  EXPECT_THAT(text("clients/sdk/node/lockmark/package.json"), HasSubstr(R"("version": "7.8.9")"));
   EXPECT_THAT(text("deploy/package/action/action.yml"), HasSubstr("/action@v7.8.9\n"));
   EXPECT_THAT(git({"tag"}), IsEmpty());
 }
@@ -102,15 +105,23 @@ TEST_F(releasing, edits_the_changelog_and_each_place_that_names_the_version) {
 TEST_F(releasing, again_needs_something_new) {
   ASSERT_EQ(release({"--edit", "7.8.9"}).status, 0);
   commit();
-  EXPECT_THAT(release({"--dry-run", "7.8.9"}).err,
-              HasSubstr("CHANGELOG.md already has a section for 7.8.9"));
   const ended nothing = release({"--dry-run", "7.9.0"});
   EXPECT_EQ(nothing.status, 2);
   EXPECT_THAT(nothing.err, HasSubstr("CHANGELOG.md has no entries under Unreleased"));
-  replace("CHANGELOG.md", "## Unreleased\n", "## Unreleased\n\n* **New**: something.\n");
-  commit();
+  commit_an_entry();
+  EXPECT_THAT(release({"--dry-run", "7.8.9"}).err, HasSubstr("must be higher than 7.8.9"));
   EXPECT_THAT(release({"--dry-run", "7.9.0"}).out,
               StartsWith("Dry run for lockmark 7.9.0 (currently 7.8.9)"));
+}
+
+TEST_F(releasing, tags_the_current_version_once_without_editing_again) {
+  ASSERT_EQ(release({"--edit", "7.8.9"}).status, 0);
+  commit();
+  const ended e = release({"--dry-run", "7.8.9"});
+  EXPECT_EQ(e.status, 0) << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("4. git tag v7.8.9"), Not(HasSubstr("move the Unreleased"))));
+  git({"tag", "v7.8.9"});
+  EXPECT_THAT(release({"--dry-run", "7.8.9"}).err, HasSubstr("v7.8.9 already exists as a tag"));
 }
 
 TEST_F(releasing, is_refused_where_it_would_be_wrong) {
