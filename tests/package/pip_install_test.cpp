@@ -51,6 +51,10 @@ TEST_F(pip_install, builds_a_working_program) {
   EXPECT_TRUE(fs::exists(prefix_ / "share/doc/lockmark/docs/install.md"));
   EXPECT_THAT(pip({"show", "lockmark"}).out,
               HasSubstr("Version: " + run(dir_.path(), {"--version"}).out));
+  const ended about =
+      program({prefix_ / "bin/lockmark", "--version", "--verbose"}, dir_.path()).wait(run_limit);
+  // ./quickstart relies on the revision. The newline rules out "with uncommitted changes".
+  EXPECT_THAT(about.out, testing::ContainsRegex("\nrevision  [0-9a-f]{40}\n"));
   EXPECT_EQ(pip({"uninstall", "--yes", "lockmark"}).status, 0);
   EXPECT_FALSE(fs::exists(prefix_ / "bin/lockmark"));
 }
