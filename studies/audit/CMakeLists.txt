@@ -15,7 +15,7 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     stage/lifetime.cpp stage/message_proxy.cpp stage/party.cpp stage/player.cpp stage/premises.cpp
     stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
     cases/boundaries.cpp generated/boundary_sequences.cpp model/limit_rules.cpp
-    model/blame.cpp stage/argument_calibration.cpp
+    model/blame.cpp model/exceptions.cpp stage/argument_calibration.cpp time_left.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
   SOURCES audit_command.cpp audit_subject.cpp listing.cpp proxy_check.cpp rerun_words.cpp
@@ -29,7 +29,8 @@ lockmark_test(audit_test
   SOURCES conclusion_test.cpp symptom_pool_test.cpp tally_test.cpp generated/generator_test.cpp
     model/progress_test.cpp model/safety_test.cpp model/whole_history_test.cpp
     report/report_test.cpp stage/calibration_test.cpp stage/message_proxy_test.cpp
-    stage/premises_test.cpp stage/trace_test.cpp model/limit_test.cpp
+    stage/premises_test.cpp stage/trace_test.cpp model/limit_test.cpp model/error_test.cpp
+    time_left_test.cpp
   USES lm_audit LABELS unit)
 lockmark_fuzz(accepted_fuzz SOURCES report/accepted_fuzz.cpp report/accepted.cpp
   USES lm_async lm_base fmt::fmt LONGEST 256)

@@ -13,6 +13,7 @@
 #include "studies/audit/generated/search.hpp"
 #include "studies/audit/stage/admission.hpp"
 #include "studies/audit/stage/calibration.hpp"
+#include "studies/audit/time_left.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -58,7 +59,7 @@ class auditor {
         monitor_(bench_),
         runner_(bench_, monitor_),
         keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
-    runner_.on_progress = plan.on_progress;
+    if (plan.on_progress) runner_.on_progress = [this] { report_progress(); };
     runner_.ends_audit = plan.ends_audit;
     runner_.on_attempt = [this](const case_entry& e, const attempt& done) {
       search_.add(e.which.id, done);
@@ -93,6 +94,13 @@ class auditor {
  private:
   const subject& about() const { return bench_.about(); }
   bool is_interrupted() const { return plan_.interrupts != nullptr && *plan_.interrupts > 0; }
+
+  void report_progress() const {
+    audit_progress progress = progress_of(runner_.entries(), lanes_, loop_.now());
+    if (progress.left && cases_.includes_search())
+      progress.left = std::max(*progress.left, began_ + plan_.budget - loop_.now());
+    plan_.on_progress(progress);
+  }
 
   task<void> prepare() {
     co_await keeper_.check_target(about().is_external);

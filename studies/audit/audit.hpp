@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,12 @@
 #include "studies/audit/catalogue.hpp"
 
 namespace lockmark::audit {
+
+struct audit_progress {
+  std::size_t done = 0;
+  std::size_t all = 0;
+  std::optional<duration> left{};  // an estimate, once enough cases have finished
+};
 
 struct audit_plan {
   std::vector<std::string> only{};  // globs of case ids; empty selects all cases
@@ -24,7 +31,7 @@ struct audit_plan {
   std::function<std::unique_ptr<server_admin>(loop&, const std::string& run_id)> make_admin{};
   // Reads the server's limits for an external client; see housekeeping/limits.hpp. May be empty.
   std::function<std::unique_ptr<driver>()> make_stand_in{};
-  std::function<void(std::size_t done, std::size_t all)> on_progress{};
+  std::function<void(const audit_progress&)> on_progress{};
   // If it returns true for a confirmed failure, no further case starts. May be empty.
   std::function<bool(const case_result&)> ends_audit{};
 };

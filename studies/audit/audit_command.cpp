@@ -139,10 +139,18 @@ std::string file_in_command(const config::job& job) {
   return last;
 }
 
+std::string progress_text(const audit::audit_progress& p) {
+  const std::string cases = fmt::format("{} of {} cases", p.done, p.all);
+  if (!p.left || p.done == p.all) return cases;
+  const auto rounded = std::chrono::ceil<std::chrono::duration<std::int64_t, std::deca>>(*p.left);
+  return fmt::format("{}, about {} left", cases,
+                     time_left(std::chrono::duration<double>(rounded).count()));
+}
+
 // One updating line on a terminal, and otherwise a plain line now and then.
-class audit_progress {
+class progress_lines {
  public:
-  explicit audit_progress(bool quiet)
+  explicit progress_lines(bool quiet)
       : display_("audit", quiet), is_logged_(!quiet && !screen_of(stderr).in_place) {}
 
   void show(const std::string& activity) {
@@ -171,7 +179,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   for (std::string& glob : plan.only) glob = printable(glob);
   plan.budget = read_audit_budget(g.budget);
   plan.seed = read_audit_seed(g.seed);
-  audit_progress display(g.output.quiet);
+  progress_lines display(g.output.quiet);
   inject::fault_needs needs;
   needs.own_servers = true;
   needs.kept_data = true;
@@ -196,9 +204,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
     return make ? make(l) : nullptr;
   };
   plan.make_stand_in = stand_in_for(c.known, where, job);
-  plan.on_progress = [&display](std::size_t done, std::size_t all) {
-    display.show(fmt::format("{} of {} cases", done, all));
-  };
+  plan.on_progress = [&display](const audit::audit_progress& p) { display.show(progress_text(p)); };
   if (g.fail_fast) {
     plan.ends_audit = [&accepted](const audit::case_result& failed) {
       return audit::is_new_failure(failed, accepted);

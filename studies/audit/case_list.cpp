@@ -88,7 +88,7 @@ task<void> case_list::record_phase(phase in, std::vector<audit_case>& cases) {
     stage::script play = [in, &points](stage& s) { return record(s, in, points); };
     recorded = co_await on.play_in_lane(std::move(play));
   }
-  if (bench_.is_stopping()) recorded = {verdict::skip, "the audit was stopped"};
+  if (bench_.is_stopping()) recorded = {verdict::not_run, "the audit was stopped"};
   if (recorded.is == verdict::inconclusive || bench_.is_stopping()) points.clear();
   count_requests(in, points);
   points_[in] = points;

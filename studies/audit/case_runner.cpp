@@ -88,7 +88,8 @@ case_entry generated_case(const subject& s, std::string id, sequence generated) 
 }
 
 void case_runner::add(case_entry added) {
-  added.is_done = !added.can_run();
+  // If the audit is stopped while it records requests, the cases without them are unfinished.
+  added.is_done = !added.can_run() && !(is_stopping() && added.which.skip_reason.empty());
   entries_.push_back(std::move(added));
 }
 
@@ -120,7 +121,7 @@ void case_runner::skip_rest(const std::string& reason) {
 task<void> case_runner::run_once(std::uint32_t lanes,
                                  std::function<bool(const audit_case&)> is_due) {
   for (case_entry& e : entries_) {
-    if (e.is_done || !is_due(e.which)) continue;
+    if (e.is_done || !e.can_run() || !is_due(e.which)) continue;
     e.outstanding = 1;
     queue_.push_back(&e);
   }
@@ -164,6 +165,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
   loop& l = bench_.l();
   const time_point began = l.now();
   e.has_started = true;
+  const auto running = e.running_since.insert(began);
   attempt done;
   time_point playing_since = began;
   if (e.which.needs == isolation::own_run) {
@@ -180,6 +182,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
     while (l.now() < expired && !is_stopping())
       co_await l.sleep_for(std::chrono::milliseconds{100});
   }
+  e.running_since.erase(running);
   e.took += l.now() - began;
   if (is_stopping() && done.is == verdict::inconclusive) co_return;
   if (std::ranges::count(done.rules, name_of(rule::watchdog)) > 0) bench_.limit_reuse();
@@ -194,10 +197,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
   const std::uint32_t needed = std::max(e.attempts.attempts_needed(), deserves_another ? 1U : 0U);
   for (; e.outstanding < needed; ++e.outstanding) queue_.push_front(&e);
   e.is_done = e.outstanding == 0;
-  if (!on_progress) co_return;
-  const auto is_over = [](const case_entry& other) { return other.can_run() && other.is_done; };
-  on_progress(static_cast<std::size_t>(std::ranges::count_if(entries_, is_over)),
-              static_cast<std::size_t>(std::ranges::count_if(entries_, &case_entry::can_run)));
+  if (on_progress) on_progress();
 }
 
 void case_runner::count_attempt(case_entry& e, attempt done, bool during_stall) {

@@ -22,6 +22,7 @@ struct case_entry {
   std::uint32_t outstanding = 0;
   std::uint32_t plays = 0;
   duration took{};
+  std::multiset<time_point> running_since{};  // the attempts in progress
   bool is_done = false;
   bool has_started = false;
   std::optional<attempt> shrunk{};  // a failure of `generated`, which is then the shrunk sequence
@@ -49,7 +50,7 @@ class case_runner {
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
 
-  std::function<void(std::size_t done, std::size_t all)> on_progress{};
+  std::function<void()> on_progress{};
   std::function<void(const case_entry&, const attempt&)> on_attempt{};
   std::function<bool(const case_result&)> ends_audit{};  // see audit_plan
 

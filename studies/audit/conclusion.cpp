@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
+#include "harness/base/strings.hpp"
 #include "studies/audit/causes.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
 
@@ -19,12 +21,15 @@ case_result result_of_entry(const case_entry& e) {
   if (!e.which.skip_reason.empty()) {
     one.shown = {verdict::skip, e.which.skip_reason};
     one.shown.unmet_premise = e.which.unmet_premise;
-  } else if (!e.can_run()) {
+  } else if (!e.can_run() && e.is_done) {
     one.shown = {verdict::inconclusive, e.which.doubt};
-  } else if (e.is_done) {
+  } else if (e.is_done || e.attempts.is_confirmed()) {
     e.attempts.conclude(one);
+  } else if (e.attempts.has_failed()) {
+    one.shown = {verdict::inconclusive,
+                 "the audit was stopped before it confirmed this: " + e.attempts.failure().finding};
   } else {
-    one.shown = {verdict::inconclusive, "the audit was stopped before this case finished"};
+    one.shown = {verdict::not_run, "the audit was stopped first"};
   }
   if (e.shrunk) {
     one.shown.finding = e.shrunk->finding;
@@ -44,6 +49,37 @@ void add_case_notes(audit_result& result, note_topic topic) {
   const auto others = std::ranges::count_if(result.cases, has_note) - 1;
   result.notes.push_back(fmt::format("{} ({}{})", first->shown.note, first->id,
                                      others > 0 ? fmt::format(" and {} more", others) : ""));
+}
+
+// Adds the frequency to the findings about an error. An error that other failures hide is a note.
+void add_error_counts(const std::deque<case_entry>& entries, audit_result& result) {
+  struct sightings {
+    error_count count;
+    std::string first_case;
+    std::uint64_t cases = 0;
+  };
+  std::map<std::string, sightings> by_cause;
+  for (const case_entry& e : entries) {
+    for (const auto& [cause, seen] : e.attempts.errors()) {
+      sightings& all = by_cause[cause];
+      if (all.cases++ == 0) all = {{seen.finding}, e.which.id, 1};
+      all.count.times += seen.times;
+    }
+  }
+  for (const auto& [cause, all] : by_cause) {
+    const std::string frequency = fmt::format(
+        "; thrown {} in {}", all.count.times == 1 ? "once" : counted(all.count.times, "time"),
+        counted(all.cases, "case"));
+    bool is_named = false;
+    for (case_result& c : result.cases) {
+      if (c.shown.is != verdict::fail || c.shown.cause != cause) continue;
+      c.shown.finding += frequency;
+      is_named = true;
+    }
+    if (!is_named)
+      result.notes.push_back(
+          fmt::format("{}{} ({})", all.count.finding, frequency, all.first_case));
+  }
 }
 
 // A generated fault is aimed at random, but the others are aimed at recorded requests.
@@ -103,6 +139,7 @@ void conclude_cases(const std::deque<case_entry>& entries, audit_result& result)
   for (const case_entry& e : entries) result.cases.push_back(result_of_entry(e));
   result.is_complete = std::ranges::all_of(entries, &case_entry::is_done);
   merge_causes(result.cases);
+  add_error_counts(entries, result);
   for (const note_topic topic : {note_topic::overrun, note_topic::leftover,
                                  note_topic::state_per_key, note_topic::short_timeout}) {
     add_case_notes(result, topic);

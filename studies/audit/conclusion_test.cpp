@@ -71,6 +71,29 @@ TEST(audit_conclusion, does_not_pass_if_many_faults_did_not_strike) {
   EXPECT_THAT(concluded(3, {skipped, skipped}).doubt, HasSubstr("did not strike in 2 of 5"));
 }
 
+TEST(audit_conclusion, confirms_a_programming_error_at_once_and_counts_it) {
+  const attempt thrown{.is = verdict::fail,
+                       .finding = "throws KeyError",
+                       .rules = {"error"},
+                       .cause = "KeyError",
+                       .is_conclusive = true,
+                       .errors = {{"KeyError", {"throws KeyError", 2}}, {"X", {"throws X", 1}}}};
+  const audit_result result =
+      concluded(0, {finished("a", thrown, verdict::pass), finished("b", thrown, verdict::pass)});
+  EXPECT_EQ(result.cases[0].shown.is, verdict::fail);
+  EXPECT_EQ(result.cases[0].shown.finding, "throws KeyError; thrown 4 times in 2 cases");
+  EXPECT_THAT(result.notes, testing::ElementsAre("throws X; thrown 2 times in 2 cases (a)"));
+}
+
+TEST(audit_conclusion, does_not_call_a_case_inconclusive_that_was_not_run) {
+  case_entry waiting = finished("a", verdict::pass);
+  waiting.attempts = {};
+  waiting.is_done = false;
+  const audit_result result = concluded(1, {waiting});
+  EXPECT_EQ(result.cases.back().shown.is, verdict::not_run);
+  EXPECT_FALSE(result.is_complete);
+}
+
 TEST(audit_conclusion, merges_causes_that_share_a_clue) {
   const auto failed = [](std::vector<std::string> clues) {
     return finished("a",

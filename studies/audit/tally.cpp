@@ -21,7 +21,7 @@ void tally::add(attempt done, bool during_stall) {
   if (is_good) {
     ++others_;
     if (others_ == 1 || done.unmet_premise.empty()) other_ = std::move(done);
-  } else if (during_stall && !done.is_proof) {
+  } else if (during_stall && !done.is_proof && !done.is_conclusive) {
     ++stalls_;
     has_stalled_failure_ = has_stalled_failure_ || done.is == verdict::fail;
     doubt_ = {
@@ -38,7 +38,11 @@ void tally::add(attempt done, bool during_stall) {
     std::erase_if(rules, is_incidental);
     done.rules = std::move(rules);
     ++failures_;
-    if (done.is_proof || !has_proof_) failure_ = std::move(done);
+    for (const auto& [cause, seen] : done.errors) {
+      errors_.try_emplace(cause, seen.finding).first->second.times += seen.times;
+    }
+    const bool keeps_earlier = has_proof_ || (failure_.is_conclusive && !done.is_conclusive);
+    if (done.is_proof || !keeps_earlier) failure_ = std::move(done);
     has_proof_ = has_proof_ || failure_.is_proof;
   } else {
     ++doubts_;
@@ -47,7 +51,7 @@ void tally::add(attempt done, bool during_stall) {
 }
 
 std::uint32_t tally::failures_needed() const {
-  if (is_known_) return 1;
+  if (is_known_ || failure_.is_conclusive) return 1;
   return has_proof_ && others_ + doubts_ >= usual_misses ? 2 : failures_to_report;
 }
 

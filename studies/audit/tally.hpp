@@ -1,7 +1,8 @@
 // Turns the attempts at one case into its verdict.
 //
 // A failure must occur three times, and an attempt during a stall does not count as one. Two
-// holders that no stall can explain always count, and are pursued through more attempts.
+// holders that no stall can explain always count, and are pursued through more attempts. An
+// error that no stall can cause, such as a null dereference, needs no second occurrence.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +33,8 @@ class tally {
   }
   void forget_stalls() { stalls_ = 0; }
   const attempt& failure() const { return failure_; }
+  // Of all attempts that counted as failures.
+  const errors_by_cause& errors() const { return errors_; }
   // Sets `shown`, `attempts` and `failures`.
   void conclude(case_result& into) const;
 
@@ -41,6 +44,7 @@ class tally {
   attempt failure_;
   attempt other_;
   attempt doubt_;
+  errors_by_cause errors_;
   std::uint32_t failures_ = 0;
   std::uint32_t others_ = 0;  // PASS, LIMIT and SKIP
   std::uint32_t doubts_ = 0;

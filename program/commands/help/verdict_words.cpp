@@ -107,6 +107,7 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
     {about_audit, "INCONCLUSIVE",
      "The case could not be judged, for example because the machine stalled. If too many cannot, "
      "the audit exits with status 3."},
+    {about_audit, "NOT RUN", "The audit was interrupted before the case had a result."},
     {about_claims, "confirmed", "The experiments agree with the claim."},
     {about_claims, "refuted", "An experiment contradicts the claim."},
     {about_claims, "depends",

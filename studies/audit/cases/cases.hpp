@@ -33,7 +33,7 @@ planner renewal_after_expiry, renewal_after_takeover, renewal_after_neighbor;
 planner renewal_after_interruption;
 planner watchdog_keeps_lock, watchdog_stops, watchdog_survives_failure;
 planner watchdog_survives_inner_release, watchdog_after_takeover, watchdog_survives_neighbor;
-planner watchdog_after_outage, watchdog_overlaps_release;
+planner watchdog_after_outage, watchdog_overlaps_release, watchdog_after_nested_hold;
 
 // sharing.cpp
 planner holders_share, holders_are_limited;

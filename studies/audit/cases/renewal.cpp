@@ -70,6 +70,12 @@ sequence watchdog_survives_inner_release(const subject& s) {
                   {take(A), nest(A), release(A), guard(B, leases(s, 8)), release(A), take(B)});
 }
 
+// A watchdog that counts A's holds wrongly renews B's lock under A's name, or not at all.
+sequence watchdog_after_nested_hold(const subject& s) {
+  return expiring(neighbors(), {take(A), nest(A), release(A), release(A), take(B),
+                                guard(C, leases(s, 8)), release(B)});
+}
+
 // B's refused acquire and its release of another key must not stop A's renewals.
 sequence watchdog_survives_neighbor(const subject& s) {
   return expiring(neighbors(), {take(A), probe(B), release(B), take(B, 1), release(B),

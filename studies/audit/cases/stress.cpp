@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "studies/audit/cases/cases.hpp"
+#include "studies/audit/model/exceptions.hpp"
 #include "studies/audit/stage/contention.hpp"
 
 namespace lockmark::audit::cases {
@@ -57,7 +58,7 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   // Under contention, a library's reply may come too late.
   if (s.about().is_external) {
     std::erase_if(made.calls, [](const call_record& c) {
-      return c.what == operation::acquire && c.failed() &&
+      return c.what == operation::acquire && c.failed() && !is_programming_error(c.error) &&
              (c.error.empty() || c.ended - c.began >= c.wait * 9 / 10);
     });
   }

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
+#include "studies/audit/model/exceptions.hpp"
 #include "studies/audit/model/rules.hpp"
 
 namespace lockmark::audit {
@@ -37,9 +39,12 @@ bool is_grant_to_dead_client(const history& h, const call_record* c) {
   return fault != nullptr && fault->what == disruption::exit;
 }
 
+// A transaction conflict can strike any case, and must not hide what that case is about.
 judgement by_severity(judgement found) {
-  std::ranges::stable_sort(found.violations, {},
-                           [](const violation& v) { return std::pair{v.broken, v.is_transient}; });
+  std::ranges::stable_sort(found.violations, {}, [](const violation& v) {
+    const bool is_incidental = v.broken == rule::error && v.is_transient;
+    return std::tuple{is_incidental, v.broken, v.is_transient, !v.is_conclusive};
+  });
   return found;
 }
 
@@ -95,6 +100,8 @@ judgement check_history(const lock_contract& lock, const history& h) {
 std::string cause_of(const history& h, const violation& v) {
   if (v.finding.starts_with(crossed_keys)) return std::string(crossed_keys);
   if (v.is_unexplained_overlap) return "exclusion: two clients hold the lock at the same time";
+  if (v.broken == rule::recovery && v.is_conclusive)
+    return "recovery: crash with " + kind_of_error(uncaught_error_in(v.witness->error));
   if (v.culprit == nullptr) return fmt::format("{}: {}", name_of(v.broken), v.finding);
   const call_record& c = *v.culprit;
   std::string cause = fmt::format("{}: {}", name_of(v.broken), name_of(c.what));
@@ -107,6 +114,8 @@ std::string cause_of(const history& h, const violation& v) {
 std::vector<std::string> clues_to(const history& h, const judgement& found) {
   const violation& worst = found.violations.front();
   std::vector<std::string> clues{cause_of(h, worst)};
+  // Each kind of error is a finding of its own, so that the summary names it.
+  if (worst.broken == rule::error) return clues;
   if (!worst.clue.empty()) clues.push_back(worst.clue);
   // A stall and a crash after the same request leave the same state on the server.
   if (worst.broken == rule::stall && worst.witness != nullptr) {
@@ -119,7 +128,8 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
   if (worst.culprit == nullptr) return clues;
   if (worst.culprit->got == reply::cancelled) return {clues.front(), worst.finding};
   for (const violation& v : found.violations) {
-    if (&v != &worst && v.culprit == worst.culprit) clues.push_back(cause_of(h, v));
+    if (&v != &worst && v.culprit == worst.culprit && v.broken != rule::error)
+      clues.push_back(cause_of(h, v));
   }
   const auto fault = std::ranges::find_if(h.faults, [&c = *worst.culprit](const fault_record& f) {
     return f.hits(c.process) && f.began > c.began && f.began < c.ended;
@@ -140,9 +150,9 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
 
 std::string_view without_fault(std::string_view finding) {
   if (finding == acquire_counts_twice) return release_leaves_lock;
-  const bool is_idle = finding == idle_watchdog_after_fault ||
-                       finding == idle_watchdog_on_slow_network ||
-                       finding == idle_watchdog_after_failure;
+  const bool is_idle =
+      finding == idle_watchdog_after_fault || finding == idle_watchdog_after_nested_hold ||
+      finding == idle_watchdog_on_slow_network || finding == idle_watchdog_after_failure;
   return is_idle ? idle_watchdog : finding;
 }
 

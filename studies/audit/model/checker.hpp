@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,13 +54,21 @@ struct violation {
   const call_record* witness = nullptr;  // another call that the proof needs
   bool is_transient = false;             // the lock may work again, so the case goes on
   bool may_be_slowness = false;          // a busy machine can cause the same symptom
-  bool is_immediate = false;  // the call went wrong at once, so even one occurrence is no accident
+  bool is_immediate = false;   // the call went wrong at once, so even one occurrence is no accident
+  bool is_conclusive = false;  // an error that no stall can cause, so one occurrence proves it
   bool is_unexplained_overlap = false;
   std::string clue{};  // see clues_to
 };
 
 // A report has one note for each topic.
 enum class note_topic : std::uint8_t { none, overrun, leftover, state_per_key, short_timeout };
+
+// How often calls threw one kind of error that breaks a rule.
+struct error_count {
+  std::string finding{};  // about its first occurrence
+  std::uint64_t times = 0;
+};
+using errors_by_cause = std::map<std::string, error_count>;
 
 struct judgement {
   std::vector<violation> violations{};  // the most serious first
@@ -68,6 +77,7 @@ struct judgement {
   std::string doubt{};  // a call failed without a fault, so the history proves less than it should
   std::string note{};   // behavior that breaks no rule, but that an application must expect
   note_topic note_about = note_topic::none;
+  errors_by_cause errors{};
 
   std::size_t count(rule r) const;
   // Later steps would only show consequences. After a mere untrue result, they can show more bugs.

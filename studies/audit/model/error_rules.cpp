@@ -1,10 +1,13 @@
-// A call throws only if something has disturbed it, and a client survives a transient fault.
+// Judges the errors that calls throw, and the crash of a client.
+//
+// A programming error is always a violation, unless the caller misused the lock. Any other error
+// needs an explanation: a fault, a lock that was lost, or a timeout that ended during a request.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "studies/audit/model/exceptions.hpp"
 #include "studies/audit/model/rules.hpp"
 
 namespace lockmark::audit {
@@ -19,99 +22,140 @@ constexpr duration usable_timeout = 10ms;
 
 bool error_mentions(const call_record& c, std::initializer_list<std::string_view> words) {
   const std::string text = lower_case(c.error);
-  return std::ranges::any_of(words, [&text](auto word) { return text.find(word) != text.npos; });
+  return std::ranges::any_of(words, [&text](auto word) { return text.contains(word); });
 }
 
-// Libraries throw if a client releases a lock that it has lost, or acquires one that it has not
-// released. They may also reject a timeout that is too short to use.
-bool is_misuse(const evidence& e, const call_record& c, const hold* held) {
-  if (c.what != operation::acquire) return held == nullptr || held->certain_until < c.began;
-  if (c.is_try() ? c.error.empty() : c.wait < usable_timeout) return true;
-  if (held == nullptr) return false;
-  if (held->is_certain_at(c.began)) return !e.lock.is_reentrant;
-  return std::ranges::none_of(e.h.calls, [&](const call_record& other) {
+// Whether the caller has completed a release between `from` and the call.
+bool has_released_since(const evidence& e, const call_record& c, time_point from) {
+  return std::ranges::any_of(e.h.calls, [&](const call_record& other) {
     return other.what == operation::release && other.client == c.client && other.key == c.key &&
-           other.began > held->since() && other.began < c.began && other.is_definite();
+           other.began >= from && other.began < c.began && other.is_definite();
   });
 }
 
-// Another client that stalls in a transaction can keep the call waiting until it times out.
+// The caller knows that it should not make this call: it releases or renews a lock that it has
+// released, or acquires one that it has not released.
+bool is_misuse(const evidence& e, const call_record& c, const hold* held) {
+  if (c.what != operation::acquire)
+    return held == nullptr || has_released_since(e, c, held->given_up_at);
+  if (held == nullptr) return false;
+  if (held->is_certain_at(c.began)) return !e.lock.is_reentrant;
+  return !has_released_since(e, c, held->since());
+}
+
+// Libraries throw if a client releases a lock that it has lost. They may also reject a timeout that
+// is too short to use.
+bool may_be_rejected(const call_record& c, const hold* held) {
+  if (c.what != operation::acquire) return held == nullptr || held->certain_until < c.began;
+  return c.is_try() ? c.error.empty() : c.wait < usable_timeout;
+}
+
+// An error reply or a cancellation breaks no connection. It is over once the caller has acquired
+// and released the lock again. After other faults, a pool can have more broken connections.
+bool has_recovered_from(const evidence& e, const fault_record& f, const call_record& c) {
+  if (f.what != disruption::error && f.what != disruption::cancel) return false;
+  return std::ranges::any_of(e.holds, [&](const hold& held) {
+    return held.grant->client == c.client && held.grant->began > f.ended &&
+           has_released_since(e, c, held.given_up_at);
+  });
+}
+
+// The delay before a fault strikes, while the proxy holds the message back.
+bool is_brief_delay(const fault_record& f) {
+  return f.what == disruption::delay && f.ended < f.began + prompt_failure;
+}
+
+// Another client that stalls in a transaction can keep the call waiting until it times out. Only an
+// error reply, or a server that was lost, causes a transaction conflict.
 bool is_explained_by_fault(const evidence& e, const call_record& c) {
   const bool may_have_waited = c.error.empty() || c.ended - c.began >= prompt_failure;
+  const bool is_conflict = is_transaction_conflict(c.error);
   return std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
     if (f.began >= c.ended) return false;
-    if (f.hits(c.process)) return true;
-    return f.ended > c.began && f.what != disruption::exit && may_have_waited;
+    const bool is_during_call = f.ended > c.began;
+    if (!f.hits(c.process)) return is_during_call && f.what != disruption::exit && may_have_waited;
+    if (is_during_call || c.error.empty()) return true;
+    // A watchdog may keep the error of a renewal for the next call.
+    if (is_conflict && !(e.lock.has_watchdog && f.what == disruption::error)) return false;
+    return !is_brief_delay(f) && !has_recovered_from(e, f, c);
   });
 }
 
 // A timeout that ends during a request leaves the outcome unknown, so an error is the true result.
 bool is_cut_off_by_timeout(const evidence& e, const call_record& c) {
   return c.what == operation::acquire && e.lock.has_timeout && !c.is_try() &&
-         c.ended - c.began >= c.wait * 9 / 10;
+         c.ended - c.began >= c.wait * 9 / 10 && !is_transaction_conflict(c.error);
 }
 
-// A server may abort one of two contending transactions. A library whose acquire otherwise works
-// may pass that error on, or the one at its timeout.
+// A library whose acquire otherwise works may pass on the error at its timeout.
 bool is_like_refusal(const evidence& e, const call_record& c) {
   if (c.what != operation::acquire || e.lock.follows_conventions) return false;
-  if (error_mentions(c, {"deadlock found", "deadlock detected", "could not serialize",
-                         "serialization failure", "restarting transaction"})) {
-    return true;
-  }
   if (!c.error.empty() && !is_cut_off_by_timeout(e, c)) return false;
   return std::ranges::any_of(e.h.calls, [&c](const call_record& other) {
     return other.client == c.client && other.was_kept_out();
   });
 }
 
-// An adapter's line breaks arrive escaped.
-std::string error_line_of(const call_record& c) {
-  return c.error.substr(0, c.error.find("\\x0a"));
-}
-
-violation thrown_by(const call_record& c) {
+violation unexplained_error(const call_record& c) {
   const duration took = c.ended - c.began;
-  violation v{rule::error,
-              fmt::format("{} throws without any fault: {}", name_of(c.what), error_line_of(c)),
-              fmt::format("gets an exception after {}, although nothing has disturbed the call",
-                          in_milliseconds(took)),
-              c.client,
-              c.ended,
-              &c};
+  violation v{
+      rule::error,
+      fmt::format("{} throws without any fault: {}", name_of(c.what), error_line_of(c.error)),
+      fmt::format("gets an exception after {}, although nothing has disturbed the call",
+                  in_milliseconds(took)),
+      c.client,
+      c.ended,
+      &c};
   v.is_immediate = took < std::min(prompt_failure, c.wait / 2);
   v.may_be_slowness =
       took >= prompt_failure && error_mentions(c, {"timeout", "timed out", "deadline"});
+  // The server has undone the call, so the case can go on.
+  v.is_conclusive = v.is_transient = is_transaction_conflict(c.error);
   return v;
+}
+
+violation programming_error(const call_record& c) {
+  return {.broken = rule::error,
+          .finding = fmt::format("{} fails with a programming error: {}", name_of(c.what),
+                                 error_line_of(c.error)),
+          .detail = "gets an error that no fault excuses; adapter.log has its stack trace",
+          .client = c.client,
+          .at = c.ended,
+          .culprit = &c,
+          .is_conclusive = true};
+}
+
+// Each kind of error is one violation, however often it occurs.
+void add_error(const evidence& e, violation v, judgement& found) {
+  error_count& seen = found.errors[cause_of(e.h, v)];
+  if (seen.times++ > 0) return;
+  seen.finding = v.finding;
+  found.violations.push_back(std::move(v));
 }
 
 }  // namespace
 
-std::string kind_of_error(std::string_view text) {
-  std::vector<std::string> words = words_in(text.substr(0, text.find_first_of(":\\")), " ");
-  const auto is_value = [](const std::string& word) {
-    return word.find_first_of("0123456789") != word.npos;
-  };
-  if (words.size() > 1) std::erase_if(words, is_value);
-  return joined(words, {}, " ");
-}
-
 void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found) {
-  if (found.count(rule::error) > 0 || is_explained_by_fault(e, c)) return;
+  if (is_misuse(e, c, held)) return;
+  if (is_programming_error(c.error) || (is_panic(c.error) && !may_be_rejected(c, held)))
+    return add_error(e, programming_error(c), found);
+  if (is_explained_by_fault(e, c)) return;
   if (c.what == operation::acquire && !c.is_try() && c.wait < usable_timeout && !c.error.empty()) {
     found.note = fmt::format("with a timeout of {}, acquire throws: {}", in_milliseconds(c.wait),
-                             error_line_of(c));
+                             error_line_of(c.error));
     found.note_about = note_topic::short_timeout;
   }
-  if (is_like_refusal(e, c) || is_misuse(e, c, held)) return;
+  if (is_like_refusal(e, c) || may_be_rejected(c, held)) return;
+  const bool may_be_earlier_fault =
+      e.h.former_victims.contains(c.process) && !is_transaction_conflict(c.error);
   if (!c.error.empty() && is_cut_off_by_timeout(e, c)) {
-    found.doubt = thrown_by(c).finding +
+    found.doubt = unexplained_error(c).finding +
                   "; if this reports the timeout, the adapter must return a refusal instead";
-  } else if (!c.error.empty() && !e.h.former_victims.contains(c.process)) {
-    found.violations.push_back(thrown_by(c));
+  } else if (!c.error.empty() && !may_be_earlier_fault) {
+    add_error(e, unexplained_error(c), found);
   } else if (found.doubt.empty()) {
     found.doubt = c.error.empty() ? std::string(name_of(c.what)) + " fails without any fault"
-                                  : thrown_by(c).finding;
+                                  : unexplained_error(c).finding;
   }
 }
 
@@ -125,13 +169,19 @@ void check_crashes(const evidence& e, judgement& found) {
     return held.grant->process == crashed->process && held.exposed_by != nullptr &&
            held.certain_until < held.given_up_at;
   });
-  if (may_have_lost_lock) return;
+  const std::string_view error = uncaught_error_in(crashed->error);
+  if (may_have_lost_lock && error.empty()) return;
   const char* const remark =
       fault_before_end(e.h, *crashed) != nullptr
           ? ""
           : "its fault was in an earlier case, so this case alone will not repeat the crash\n";
-  found.violations.push_back({rule::recovery, "the client's process crashes after a fault",
-                              remark + crashed->error, crashed->client, e.h.now});
+  violation v{rule::recovery, "the client's process crashes after a fault", remark + crashed->error,
+              crashed->client, e.h.now};
+  if (error.empty()) return found.violations.push_back(std::move(v));
+  v.is_conclusive = true;
+  v.witness = &*crashed;
+  v.finding += fmt::format(": {}", error);
+  add_error(e, std::move(v), found);
 }
 
 }  // namespace lockmark::audit

@@ -93,6 +93,15 @@ const char* harm_by(const call_record& c, const hold& harmed) {
   return "an acquire that fails can free another client's lock";
 }
 
+// Whether another client of the same process has held the key several times over before.
+bool follows_nested_hold(const evidence& e, const hold& held) {
+  return std::ranges::any_of(e.holds, [&grant = *held.grant](const hold& other) {
+    return other.had_inner_release && other.grant->key == grant.key &&
+           other.grant->process == grant.process && other.grant->client != grant.client &&
+           other.given_up_at < grant.ended;
+  });
+}
+
 // Why the earlier hold ended too soon, if the history shows it.
 const char* early_end_of(const evidence& e, const hold& earlier, time_point at) {
   const call_record& grant = *earlier.grant;
@@ -112,7 +121,8 @@ const char* early_end_of(const evidence& e, const hold& earlier, time_point at) 
                                          : "a nested lock is freed before its last release";
   }
   if (e.lock.has_watchdog && is_old) {
-    if (fault == nullptr) return idle_watchdog;
+    if (fault == nullptr)
+      return follows_nested_hold(e, earlier) ? idle_watchdog_after_nested_hold : idle_watchdog;
     if (fault->what == disruption::latency) return idle_watchdog_on_slow_network;
     return fault->ended > earlier.since() ? idle_watchdog_after_failure : idle_watchdog_after_fault;
   }

@@ -29,6 +29,8 @@ inline constexpr const char* acquire_counts_twice =
 inline constexpr const char* idle_watchdog = "the watchdog lets the lease of a held lock expire";
 inline constexpr const char* idle_watchdog_after_fault =
     "after a fault, the watchdog does not renew the next hold";
+inline constexpr const char* idle_watchdog_after_nested_hold =
+    "after a nested hold, another thread of the process loses its lock at the end of its lease";
 inline constexpr const char* idle_watchdog_on_slow_network =
     "the watchdog loses the lock on a slow network";
 inline constexpr const char* idle_watchdog_after_failure =
@@ -58,8 +60,6 @@ void check_conventions(const evidence& e, judgement& found);
 // error_rules.cpp. `held` is the caller's latest hold of the key, if any.
 void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found);
 void check_crashes(const evidence& e, judgement& found);
-// The type or the start of an exception's text, without the values in it.
-std::string kind_of_error(std::string_view text);
 
 // refusal_rules.cpp: the first refusal that no correct lock would have given, without a finding.
 // Its witness is the refused call.

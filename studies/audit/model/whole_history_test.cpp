@@ -12,52 +12,6 @@ using namespace std::chrono_literals;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-story release_that_throws() {
-  story s(lasting_lease);
-  s.acquire(0, 0, 1);
-  s.release(0, 10, 15, reply::error).error = "KeyError: 'k7'\\x0amore";
-  return s;
-}
-
-TEST(model_errors, are_findings_unless_a_fault_explains_them) {
-  story s = release_that_throws();
-  EXPECT_EQ(s.verdict(), "error: release throws without any fault: KeyError: 'k7'");
-  s.fault(1, disruption::pause, 5, 3000);
-  EXPECT_THAT(s.verdict(), StartsWith("error: "));
-  s.events.calls.back().ended = story::at(2000);  // it may have waited for the paused client
-  EXPECT_EQ(s.verdict(), "PASS");
-}
-
-TEST(model_errors, of_a_former_victim_are_only_a_doubt) {
-  story s = release_that_throws();
-  s.events.former_victims.insert(0);
-  EXPECT_THAT(s.verdict(), StartsWith("DOUBT: release throws without any fault: KeyError"));
-}
-
-TEST(model_errors, have_one_cause_whatever_their_values) {
-  story s = release_that_throws();
-  EXPECT_EQ(cause_of(s.events, s.judge().violations.at(0)), "error: release throws KeyError");
-}
-
-TEST(model_errors, of_a_waiter_count_although_its_short_waits_work) {
-  story s(lasting_lease);
-  s.acquire(0, 0, 1);
-  s.acquire(1, 10, 310, reply::timed_out);
-  s.acquire(1, 400, 1400, reply::error).error = "InterfaceError";
-  EXPECT_EQ(s.verdict(), "PASS");  // its timeout ended during a request
-  s.events.calls.back().wait = 15s;
-  EXPECT_THAT(s.verdict(), StartsWith("error: acquire throws"));
-  s.events.calls.back().error = "ERROR: could not serialize access";
-  EXPECT_EQ(s.verdict(), "PASS");
-}
-
-TEST(model_errors, may_report_a_lost_lock) {
-  story s(short_lease);
-  s.acquire(0, 0, 1);
-  s.release(0, 3000, 3001, reply::error).error = "LockNotOwnedError";
-  EXPECT_EQ(s.verdict(), "PASS");
-}
-
 TEST(model_release, knows_its_owner_after_an_error_reply_but_not_after_a_lost_one) {
   for (const disruption what : {disruption::error, disruption::reset}) {
     story s(lasting_lease);

@@ -53,6 +53,8 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
 // variant of a lost reply, and each error of the usual one. A generated sequence can be a variant
 // of any case, and a file cannot name all that a search plays.
 std::string originals_of(const case_result& c) {
+  // An error that needs no particular fault strikes other cases in each audit.
+  if (c.shown.rules.size() == 1 && c.shown.rules.front() == name_of(rule::error)) return "*";
   // The same holds for boundary values and overlaps, which older files do not list.
   for (const char* const variant : {"generated.", "try.", "refused-try.", "timeout.shortest",
                                     "lease.fraction", "renew.overlap-", "acquire.overtaken."}) {
@@ -90,7 +92,7 @@ bool is_obsolete(const accepted_line& line, const audit_result& r) {
   bool has_run = false;
   for (const case_result& c : r.cases) {
     if (c.shown.is == verdict::skip || !names_case(line, c)) continue;
-    if (c.shown.is == verdict::fail || c.shown.is == verdict::inconclusive) return false;
+    if (c.shown.is != verdict::pass && c.shown.is != verdict::limit) return false;
     has_run = true;
   }
   return has_run;

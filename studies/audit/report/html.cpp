@@ -60,7 +60,7 @@ page_data group_data(const audit_result& r, const finding_group& g) {
                   {"starts_others", g.is == verdict::fail && g.cases.size() > 1 && c == g.cases[1]},
                   {"has_proof", std::ranges::any_of(c->shown.events, &trace_event::is_proof)},
                   {"is_open", c == g.cases.front() && c->fails_audit()},
-                  {"is_skipped", g.is == verdict::skip},
+                  {"is_skipped", g.is == verdict::skip || g.is == verdict::not_run},
                   {"rerun", rerun_hint(r, *c) + " " + rerun_command(r, *c)}};
     if (!c->shown.events.empty()) one["diagram"] = diagram_data(c->shown.events);
     data["cases"].push_back(std::move(one));
@@ -76,8 +76,8 @@ std::string audit_html(const audit_result& r, const verdicts::verdict& v) {
                  {"overall", report::box_class(report::tone_of(v))},
                  {"method", method_of(r)},
                  {"notes", r.notes}};
-  for (const verdict is :
-       {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
+  for (const verdict is : {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass,
+                           verdict::skip, verdict::not_run}) {
     for (const finding_group& g : grouped(r, is)) data["groups"].push_back(group_data(r, g));
   }
   const lockmark::templates::kind markup{templates, report::markup_text};

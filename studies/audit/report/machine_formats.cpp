@@ -143,7 +143,7 @@ case_result case_in(const saved_case& s, const std::string& file) {
 }  // namespace
 
 std::string audit_json(const audit_result& r, const verdicts::verdict& v) {
-  nlohmann::ordered_json all{{"schema", "1.4"},
+  nlohmann::ordered_json all{{"schema", "1.5"},
                              {"lock", r.lock},
                              {"client", r.client},
                              {"features", r.features},
@@ -216,10 +216,13 @@ std::vector<report::test_case> audit_cases(const audit_result& r) {
     report::test_case one;
     one.name = c.id;
     report::set_result(one, verdicts::conclude(ledger_of(c)));
-    if (c.shown.is == verdict::skip)
-      report::set_not_applicable(one, "SKIP", "SKIP: " + c.shown.finding);
+    const bool has_run = c.shown.is != verdict::skip && c.shown.is != verdict::not_run;
+    if (!has_run) {
+      const std::string word(name_of(c.shown.is));
+      report::set_not_applicable(one, word, word + ": " + c.shown.finding);
+    }
     one.report = c.title + "\n";
-    if (c.shown.is != verdict::pass && c.shown.is != verdict::skip) {
+    if (has_run && c.shown.is != verdict::pass) {
       one.report += joined(trace_lines(c.shown.events, report_width, report_events), {}, "\n");
       if (!c.shown.rules.empty()) one.report += "\n" + rules_line(c);
       one.report += "\n" + rerun_hint(r, c) + " " + rerun_command(r, c) + "\n";

@@ -86,6 +86,8 @@ void fill_audit(const audit_result& r, bool verbose, report::sheet& to) {
       cases_table(r, {verdict::fail, verdict::inconclusive, verdict::limit});
   if (!table.rows.empty()) findings.add_table(std::move(table));
   for (const finding_group& g : grouped(r, verdict::fail)) add_finding_section(r, g, to);
+  if (report::sheet_table rest = cases_table(r, {verdict::not_run}); !rest.rows.empty())
+    to.add_section("Cases that were not run", !verbose).add_table(std::move(rest));
   report::sheet_table others = cases_table(r, {verdict::pass, verdict::skip});
   if (others.rows.empty()) return;
   to.add_section("Passed and skipped cases", !verbose).add_table(std::move(others));

@@ -13,6 +13,10 @@
 namespace lockmark::audit {
 namespace {
 
+verdict verdict_of_case(const case_result& c) {
+  return c.shown.is;
+}
+
 // The sentences that keep an audit without new bugs from a plain pass.
 std::string reservations_of(const audit_result& r) {
   std::string text;
@@ -33,7 +37,7 @@ std::string reservations_of(const audit_result& r) {
 }  // namespace
 
 report::tone tone_of(verdict v) {
-  if (v == verdict::skip) return report::tone::plain;
+  if (v == verdict::skip || v == verdict::not_run) return report::tone::plain;
   const case_result one{.id = "", .title = "", .shown = {v}, .attempts = 1};
   return report::tone_of(verdicts::conclude(ledger_of(one)));
 }
@@ -66,7 +70,7 @@ verdicts::ledger ledger_of(const case_result& c) {
   } else if (c.shown.is == verdict::skip) {
     const bool is_gap = !c.shown.unmet_premise.empty() && c.replay_id.empty();
     if (is_gap) found.refute(kind::advisory, "SKIP: " + c.shown.finding, "unmet_premise");
-  } else {
+  } else if (c.shown.is != verdict::not_run) {
     const std::string type(c.is_accepted ? "accepted" : name_of(c.shown.is));
     found.prove(kind::conformance, 1);
     found.refute(kind::advisory, type + ": " + c.shown.finding, type);
@@ -93,7 +97,7 @@ std::string summary_of(const audit_result& r) {
   std::vector<std::string> parts;
   for (const verdict v :
        {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
-    const auto count = std::ranges::count(r.cases, v, [](const auto& c) { return c.shown.is; });
+    const auto count = std::ranges::count(r.cases, v, verdict_of_case);
     if (count == 0 && v != verdict::fail) continue;
     parts.push_back(fmt::format("{} {}", count, name_of(v)));
   }
@@ -103,6 +107,8 @@ std::string summary_of(const audit_result& r) {
     return c.shown.is == verdict::skip && !c.shown.unmet_premise.empty();
   });
   if (unmet > 0) parts.back() += fmt::format(" ({} with an unmet premise)", unmet);
+  const auto not_run = std::ranges::count(r.cases, verdict::not_run, verdict_of_case);
+  if (not_run > 0) parts.push_back(fmt::format("{} not run", not_run));
   if (const std::size_t findings = grouped(r, verdict::fail).size(); findings > 0) {
     parts.front().insert(0, fmt::format("{} finding{}: ", findings, findings == 1 ? "" : "s"));
   }
@@ -115,11 +121,15 @@ std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
   if (v.is() == verdicts::grade::error || (is_undecided && r.is_complete)) return v.headline();
   std::uint64_t judged = 0;
   for (const case_result& c : r.cases) {
-    if (c.shown.is != verdict::skip && c.shown.is != verdict::inconclusive) ++judged;
+    const verdict is = c.shown.is;
+    if (is == verdict::pass || is == verdict::limit || is == verdict::fail) ++judged;
   }
-  if (is_undecided)
-    return fmt::format("{}: the audit was interrupted after {}.", v.word(),
-                       counted(judged, "case"));
+  if (is_undecided) {
+    const auto not_run = std::ranges::count(r.cases, verdict::not_run, verdict_of_case);
+    return fmt::format("{}: the audit was interrupted after {}{}.", v.word(),
+                       counted(judged, "case"),
+                       not_run > 0 ? fmt::format(", with {} not run", not_run) : "");
+  }
   std::vector<finding_group> bugs = grouped(r, verdict::fail);
   const std::size_t accepted = std::erase_if(bugs, [](const auto& g) { return g.is_accepted; });
   std::string text = fmt::format("{}: {} in {}", v.word(),

@@ -144,6 +144,9 @@ class text_writer {
     }
     add_skipped(false);
     add_skipped(true);
+    for (const finding_group& g : grouped(result_, verdict::not_run)) {
+      add_verdict(g.is, fmt::format("{}: {}", counted(g.cases.size(), "case"), g.finding));
+    }
     for (const verdict v : {verdict::limit, verdict::inconclusive, verdict::fail}) {
       for (const finding_group& g : grouped(result_, v)) add_finding(g);
     }

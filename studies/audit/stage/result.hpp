@@ -13,13 +13,14 @@
 
 namespace lockmark::audit {
 
-enum class verdict : std::uint8_t { pass, limit, skip, inconclusive, fail };
+enum class verdict : std::uint8_t { pass, limit, skip, inconclusive, fail, not_run };
 
-inline constexpr std::array all_verdicts{verdict::pass, verdict::limit, verdict::skip,
-                                         verdict::inconclusive, verdict::fail};
+inline constexpr std::array all_verdicts{verdict::pass,         verdict::limit, verdict::skip,
+                                         verdict::inconclusive, verdict::fail,  verdict::not_run};
 
 constexpr std::string_view name_of(verdict v) {
-  constexpr std::array<std::string_view, 5> names{"PASS", "LIMIT", "SKIP", "INCONCLUSIVE", "FAIL"};
+  constexpr std::array<std::string_view, 6> names{"PASS",         "LIMIT", "SKIP",
+                                                  "INCONCLUSIVE", "FAIL",  "NOT RUN"};
   return names.at(static_cast<std::size_t>(v));
 }
 
@@ -48,9 +49,11 @@ struct attempt {
   bool is_fault_free = false;    // the failure needed no fault
   bool may_be_slowness = false;  // see violation
   bool is_immediate = false;     // the same
+  bool is_conclusive = false;    // the same
   note_topic note_about = note_topic::none;
   std::vector<std::string> clues{};  // see clues_to
   std::set<std::size_t> patterns{};  // see patterns_in
+  errors_by_cause errors{};
 };
 
 struct case_result {

@@ -10,6 +10,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "studies/audit/model/holds.hpp"
 #include "studies/audit/model/patterns.hpp"
 
@@ -93,7 +95,7 @@ task<attempt> stage::play(script the_case) {
   result.events = notes_->log.events();
   if (judges_progress_) result.patterns = patterns_in(notes_->events);
   const bool went_wrong = result.is == verdict::fail || result.is == verdict::inconclusive;
-  if (went_wrong && !result.is_proof && !bench_.is_stopping()) {
+  if (went_wrong && !result.is_proof && !result.is_conclusive && !bench_.is_stopping()) {
     const bool are_working = co_await check_shared_clients();
     if (!are_working) {
       result = {verdict::inconclusive, "an undisturbed client stopped working", result.events};
@@ -166,7 +168,11 @@ void stage::add_verdict(attempt& result) {
   const violation& worst = found.violations.front();
   result = {verdict::fail, notes_->log.cleaned(worst.finding)};
   result.may_be_slowness = worst.may_be_slowness;
-  result.is_immediate = worst.is_immediate;
+  result.is_conclusive = worst.is_conclusive;
+  result.is_immediate =
+      worst.is_immediate || std::ranges::any_of(found.violations, &violation::is_conclusive);
+  result.errors = found.errors;
+  for (auto& [cause, seen] : result.errors) seen.finding = notes_->log.cleaned(seen.finding);
   result.cause = cause_of(h, worst);
   result.clues = clues_to(h, found);
   if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
@@ -287,6 +293,19 @@ bool stage::is_for_other_key(const wire_message& message) const {
   return !message.is_burst || std::ranges::none_of(keys_, may_be_named);
 }
 
+// A watchdog may renew all locks of its process in one request.
+wire_message stage::without_other_keys(const wire_message& message) const {
+  if (message.is_burst || about().hides_keys) return message;
+  wire_message shown = message;
+  std::vector<std::string> words = words_in(message.text, " ");
+  const auto names_other_key = [this](const std::string& word) {
+    return word.contains(bench_.run_names().run) && is_for_other_key({.bytes = {}, .text = word});
+  };
+  if (std::erase_if(words, names_other_key) > 0)
+    shown.text = joined(words, {}, " ") + " (and other cases' keys)";
+  return shown;
+}
+
 role stage::short_lived(side uses) const {
   return {.lease = lease_at(about(), pace::expiring), .uses = uses};
 }
@@ -384,7 +403,7 @@ void stage::observe(const std::shared_ptr<seat>& first) {
     if (is_ours) notes_->add_message(who->process, connection, named, m);
     // It is probably ours if it follows one of ours, which is enough for the trace.
     if (!is_ours && !(is_calling && on_our_key.contains(connection))) return;
-    notes_->log.add(who->name, connection, m, named.value_or(0));
+    notes_->log.add(who->name, connection, without_other_keys(m), named.value_or(0));
   };
   in.loss_observers[who->place.client] = [this, who](std::optional<std::uint32_t> client,
                                                      std::uint32_t lost_key) {

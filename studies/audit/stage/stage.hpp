@@ -97,6 +97,7 @@ class stage {
 
  private:
   std::optional<std::uint32_t> key_named_in(const wire_message& message) const;
+  wire_message without_other_keys(const wire_message& message) const;
   void observe(const std::shared_ptr<seat>& first);
   [[noreturn]] void report_late_crash(const party& who);
   std::string name_of_client(std::uint32_t number) const;

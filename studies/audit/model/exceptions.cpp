@@ -1,0 +1,104 @@
+// The helpers send "TYPE: MESSAGE" in Python, Java and Node.js, and "panic: MESSAGE" in Go. Java's
+// helper sends the root cause. Reading this text, instead of a field of the protocol, also covers
+// the adapters of earlier releases and the last output of a process that has crashed.
+#include "studies/audit/model/exceptions.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+// clang-format off
+constexpr auto defect_types = std::to_array<std::string_view>({
+    // Python and Node.js
+    "AssertionError", "AttributeError", "IndexError", "KeyError", "NameError", "RangeError",
+    "RecursionError", "ReferenceError", "StopIteration", "TypeError", "UnboundLocalError",
+    "ZeroDivisionError",
+    // Java and Kotlin. Connection pools throw NoSuchElementException on purpose.
+    "java.lang.AbstractMethodError", "java.lang.ArithmeticException",
+    "java.lang.ArrayIndexOutOfBoundsException", "java.lang.ArrayStoreException",
+    "java.lang.AssertionError", "java.lang.ClassCastException",
+    "java.lang.IndexOutOfBoundsException", "java.lang.NegativeArraySizeException",
+    "java.lang.NoSuchFieldError", "java.lang.NoSuchMethodError", "java.lang.NullPointerException",
+    "java.lang.NumberFormatException", "java.lang.StackOverflowError",
+    "java.lang.StringIndexOutOfBoundsException", "java.util.ConcurrentModificationException",
+    "kotlin.KotlinNullPointerException", "kotlin.UninitializedPropertyAccessException"});
+
+// Libraries also throw these types on purpose, so only the runtime's own messages count.
+constexpr auto defect_messages = std::to_array<std::string_view>({
+    "RuntimeError: Set changed size", "RuntimeError: deque mutated",
+    "RuntimeError: dictionary changed size", "ValueError: invalid literal for int()",
+    "ValueError: list.remove(x)", "ValueError: not enough values to unpack",
+    "ValueError: too many values to unpack", "error: unpack requires a buffer",
+    "error: unpack_from requires a buffer",
+    "java.util.NoSuchElementException: No value present",
+    "panic: assignment to entry in nil map", "panic: close of ", "panic: interface conversion",
+    "panic: send on closed channel", "panic: sync: ",
+    "fatal error: concurrent map", "fatal error: sync: "});
+
+// Node.js reports a network failure of fetch() and of HTTP streams with these.
+constexpr auto network_type_errors = std::to_array<std::string_view>({
+    "TypeError: fetch failed", "TypeError: terminated", "TypeError: Failed to fetch"});
+
+constexpr auto conflict_messages = std::to_array<std::string_view>({
+    "deadlock found", "deadlock detected", "could not serialize", "serialization failure"});
+// clang-format on
+
+// A Go library may recover from this panic, and return it inside an error of its own.
+constexpr std::string_view go_runtime_error = "runtime error: ";
+
+}  // namespace
+
+bool is_programming_error(std::string_view text) {
+  const auto is_start = [text](std::string_view start) { return text.starts_with(start); };
+  if (std::ranges::any_of(network_type_errors, is_start)) return false;
+  // Node.js puts a code after the type, as in "RangeError [ERR_OUT_OF_RANGE]: ".
+  const std::string_view type = text.substr(0, text.find_first_of(": \\"));
+  return std::ranges::contains(defect_types, type) ||
+         std::ranges::any_of(defect_messages, is_start) ||
+         error_line_of(text).contains(go_runtime_error);
+}
+
+bool is_panic(std::string_view text) {
+  return text.starts_with("panic: ");
+}
+
+bool is_transaction_conflict(std::string_view text) {
+  const std::string lower = lower_case(text);
+  return std::ranges::any_of(conflict_messages,
+                             [&lower](std::string_view words) { return lower.contains(words); });
+}
+
+// A helper logs a caught error after the name of its operation. Only in Python does the error then
+// start a line, and there an exception in the background does not end the process.
+std::string_view uncaught_error_in(std::string_view output) {
+  if (output.contains("File \"")) return {};
+  for (const std::string_view raw : split(output, '\n')) {
+    const std::string_view line = trimmed(raw);
+    const bool is_logged = line.contains(go_runtime_error) && !is_panic(line);
+    if (is_programming_error(line) && !is_logged) return line;
+  }
+  return {};
+}
+
+std::string_view error_line_of(std::string_view text) {
+  return text.substr(0, text.find("\\x0a"));
+}
+
+std::string kind_of_error(std::string_view text) {
+  const bool needs_message = is_programming_error(text) || is_panic(text);
+  std::vector<std::string> words =
+      words_in(text.substr(0, text.find_first_of(needs_message ? "\\" : ":\\")), " :");
+  const auto is_value = [](const std::string& word) {
+    return word.find_first_of("0123456789") != word.npos;
+  };
+  if (words.size() > 1) std::erase_if(words, is_value);
+  return joined(words, {}, " ");
+}
+
+}  // namespace lockmark::audit
