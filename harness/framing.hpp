@@ -22,8 +22,8 @@ enum class wire_role : std::uint8_t {
   request,  // from the client
   reply,    // from the server, to the request with the same `exchange`
   push,     // from the server without a request: a notification or a watch event
-  // Logins, handshakes, pings, keepalives, flow control and their replies, and the remaining
-  // parts of a message that was already reported. Never traced and never the point of a fault.
+  // Logins, handshakes, pings, flow control and their replies, and the remaining parts of a
+  // message that was already reported. Never traced and never the point of a fault.
   background,
 };
 
@@ -43,6 +43,10 @@ struct wire_message {
   // Set if the server grants a session or a lease with this message, which may be background.
   std::optional<duration> session_timeout{};
 };
+
+// The name of a request that extends a lease without naming a key. Only the lock knows whether it
+// renews a hold, or is the heartbeat of a session.
+inline constexpr std::string_view keepalive_name = "Lease/LeaseKeepAlive";
 
 // The remaining time to live of existing keys, or duration::max() for a key that does not expire.
 using key_expiries = std::map<std::string, duration>;

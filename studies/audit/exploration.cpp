@@ -111,6 +111,8 @@ std::vector<recorded_point> distinct_points(const recording& seen) {
   std::vector<recorded_request> ordered = seen.requests;
   const bool has_keys = std::ranges::any_of(ordered, has_keyed_connection);
   std::stable_partition(ordered.begin(), ordered.end(), has_keyed_connection);
+  std::ranges::stable_partition(
+      ordered, [](const recorded_request& r) { return r.point.request.name != keepalive_name; });
   const bool may_poll = seen.in == phase::wait || seen.in == phase::timeout;
   std::vector<recorded_point> points;
   std::set<std::tuple<bool, std::string, std::string, std::string>> known;

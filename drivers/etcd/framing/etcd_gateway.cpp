@@ -32,7 +32,7 @@ std::string gateway_method(std::string_view line) {
       {"/lease/grant", "Lease/LeaseGrant"},
       {"/lease/revoke", "Lease/LeaseRevoke"},
       {"/lease/timetolive", "Lease/LeaseTimeToLive"},
-      {"/lease/keepalive", ""},
+      {"/lease/keepalive", keepalive_name},
       {"/lock/lock", "Lock/Lock"},
       {"/lock/unlock", "Lock/Unlock"},
       {"/health", ""},
@@ -94,6 +94,7 @@ std::string gateway_request_text(const std::string& method, std::string_view jso
 std::string gateway_reply_text(std::string_view method, std::string_view json) {
   std::string text = "OK";
   if (method == "KV/Txn") text = json_has(json, "succeeded", "true") ? "succeeded" : "failed";
+  if (method == keepalive_name) text = json_integer(json, "TTL") > 0 ? "renewed" : "expired";
   if (method == "Watch/Watch" && json_has(json, "created", "true")) text = "created";
   if (method == "KV/Range" || method == "KV/DeleteRange") {
     const std::string member = method == "KV/Range" ? "count" : "deleted";
@@ -192,6 +193,7 @@ class gateway_parser final : public parser {
         !method.starts_with("Lock/")) {
       return std::nullopt;
     }
+    if (method == keepalive_name) return std::nullopt;
     if (gateway_raft_use(method, request.bytes) < etcd_errors.at(error).needs) return std::nullopt;
     std::string bytes = request.bytes;
     bytes.at(*sent->json_offset) = '!';

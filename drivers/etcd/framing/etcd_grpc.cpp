@@ -43,8 +43,7 @@ constexpr std::size_t grpc_prefix_size = 5;
 std::string grpc_method(std::string_view path) {
   path = path.substr(0, path.find('?'));
   path.remove_prefix(path.find_last_of("./", path.rfind('/') - 1) + 1);
-  const bool is_background =
-      path.starts_with("Auth/") || path.starts_with("Health/") || path == "Lease/LeaseKeepAlive";
+  const bool is_background = path.starts_with("Auth/") || path.starts_with("Health/");
   return is_background ? "" : printable(path, max_name_size);
 }
 

@@ -7,6 +7,7 @@
 
 #include "drivers/framing/text.hpp"
 #include "harness/base/byte_reader.hpp"
+#include "harness/framing.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -109,6 +110,7 @@ std::string etcd_reply_text(std::string_view method, std::string_view message) {
   if (method == "KV/Range") text = fmt::format("count {}", protobuf_integer(message, 4));
   if (method == "KV/DeleteRange") text = fmt::format("deleted {}", second);
   if (method == "Lease/LeaseGrant") text = fmt::format("lease {:x}", second);
+  if (method == keepalive_name) text = protobuf_integer(message, 3) > 0 ? "renewed" : "expired";
   // The replies of other services contain URLs or snapshots.
   const bool has_keys =
       method.starts_with("KV/") || method.starts_with("Lock/") || method.starts_with("Election/");

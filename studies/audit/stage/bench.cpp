@@ -14,6 +14,12 @@ namespace {
 
 constexpr std::uint64_t large_key_count = 100'000'000;
 
+// Whether a keepalive of this process renews a hold. Otherwise it is the heartbeat of a session,
+// or it would change the numbers of another call's requests by chance.
+bool is_renewing(const subject& s, const actor& in) {
+  return in.renewals_in_progress > 0 || (s.renews_itself && in.calls_in_progress == 0);
+}
+
 // The URL's hosts come first, in their order.
 std::vector<config::host_port> servers_of(const subject& s) {
   const config::target target = *config::parse_target(s.target);
@@ -183,6 +189,7 @@ task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t 
       for (const auto& [client, observe] : in->observers) observe(connection, m);
     };
     made->proxy->annotate = [this, in = made.get()](wire_message& m) {
+      if (m.name == keepalive_name && !is_renewing(about_, *in)) m.role = wire_role::background;
       const std::optional<std::uint32_t> key = hashes_.key_in(m, in->acquiring);
       if (key) m.text += fmt::format("{}{})", hashed_key_note, names_.keys.name(*key));
     };

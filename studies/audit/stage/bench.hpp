@@ -49,6 +49,7 @@ struct actor {
   external_session* external = nullptr;
   std::vector<bool> taken;  // by client, for a shared actor; otherwise only the first is used
   std::uint32_t calls_in_progress = 0;
+  std::uint32_t renewals_in_progress = 0;
   std::multiset<std::uint32_t> acquiring{};  // the run's keys of the acquires among them
   std::uint32_t loans = 0;
   bool is_spoiled = false;    // it must not be used again

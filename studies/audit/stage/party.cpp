@@ -51,6 +51,7 @@ task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
   const bool is_watched = in.external != nullptr && in.proxy != nullptr;
   const std::uint64_t bytes_before = is_watched ? in.proxy->bytes_from_client() : 0;
   if (c.record.what == operation::acquire) in.acquiring.insert(started.asked.key);
+  if (c.record.what == operation::renew) ++in.renewals_in_progress;
   try {
     const auto ending = co_await call_session(*in.open, c.record.what, started.asked);
     c.ending = ending;
@@ -67,6 +68,7 @@ task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
     in.is_spoiled = true;
   }
   if (c.record.what == operation::acquire) in.acquiring.extract(started.asked.key);
+  if (c.record.what == operation::renew) --in.renewals_in_progress;
   int& holds = who.holds[c.record.key];
   if (c.record.what == operation::acquire && c.succeeded()) {
     holds = started.is_reentrant ? holds + 1 : 1;
