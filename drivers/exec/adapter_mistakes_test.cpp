@@ -32,7 +32,9 @@ TEST(adapter_output, loses_only_its_middle) {
   EXPECT_THAT(appended_output(text), AllOf(testing::StartsWith(":\n  line 1\n"),
                                            HasSubstr("line 15\n  ... (70 more lines)\n  line 86"),
                                            testing::EndsWith("line 100")));
-  EXPECT_LT(appended_output(std::string(100'000, 'x')).size(), 700U);
+  EXPECT_LT(appended_output(std::string(100'000, 'x')).size(), 2100U);
+  const std::string sentence = std::string(400, 'a') + " Could not find " + std::string(400, 'b');
+  EXPECT_THAT(appended_output(sentence + "\nnext line"), HasSubstr(sentence));
 }
 
 TEST(early_exceptions, are_hopeless_only_if_no_call_can_still_return) {

@@ -11,8 +11,8 @@ namespace {
 
 // The cause is in the first lines of some languages, and in the last lines of others.
 constexpr std::size_t lines_at_each_end = 15;
-constexpr std::size_t longest_single_line = 600;
-constexpr std::size_t longest_of_several_lines = 240;
+// Maven explains a missing artifact in one sentence of up to about 1,000 characters.
+constexpr std::size_t longest_output_line = 2000;
 
 // The position of the first byte of the character at this position.
 std::size_t character_at(std::string_view text, std::size_t at) {
@@ -20,12 +20,13 @@ std::size_t character_at(std::string_view text, std::size_t at) {
   return at;
 }
 
-std::string printable_line(std::string_view line, std::size_t longest) {
+std::string printable_line(std::string_view line) {
   line = line.substr(0, line.find_last_not_of(white_space) + 1);
   std::string shown{line};
-  if (line.size() > longest) {
-    shown = fmt::format("{} ... {}", line.substr(0, character_at(line, longest / 2)),
-                        line.substr(character_at(line, line.size() - (longest / 2))));
+  if (line.size() > longest_output_line) {
+    constexpr std::size_t half = longest_output_line / 2;
+    shown = fmt::format("{} ... {}", line.substr(0, character_at(line, half)),
+                        line.substr(character_at(line, line.size() - half)));
   }
   for (char& c : shown) {
     if (c != '\t' && (static_cast<unsigned char>(c) < ' ' || c == '\x7f')) c = ' ';
@@ -39,14 +40,14 @@ std::string appended_output(std::string_view text) {
   std::vector<std::string_view> lines = split(text, '\n');
   std::erase_if(lines, [](std::string_view line) { return trimmed(line).empty(); });
   if (lines.empty()) return {};
-  if (lines.size() == 1) return ": " + printable_line(trimmed(lines.front()), longest_single_line);
+  if (lines.size() == 1) return ": " + printable_line(trimmed(lines.front()));
   std::string shown = ":";
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (i == lines_at_each_end && lines.size() > (2 * lines_at_each_end) + 1) {
       shown += fmt::format("\n  ... ({} more lines)", lines.size() - (2 * lines_at_each_end));
       i = lines.size() - lines_at_each_end;
     }
-    shown += "\n  " + printable_line(lines[i], longest_of_several_lines);
+    shown += "\n  " + printable_line(lines[i]);
   }
   return shown;
 }
