@@ -279,6 +279,7 @@ class auditor {
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
     if (plan_.lists_only) return list_entries(result);
     conclude_cases(runner_.entries(), result);
+    doubt_stray_errors(result);
     if (is_interrupted()) {
       result.is_complete = false;
       const auto left = std::ranges::count(runner_.entries(), false, &case_entry::is_done);
@@ -288,6 +289,22 @@ class auditor {
     }
     for (case_result& c : result.cases) {
       if (c.shown.finding == reason_against_takeover(lock)) c.shown.unmet_premise = premise::expiry;
+    }
+  }
+
+  // An error that no case has shown has no trace and no id, but the audit must not pass.
+  void doubt_stray_errors(audit_result& result) const {
+    for (const auto& [cause, finding] : bench_.stray_errors) {
+      const auto has_shown = [&cause](const case_entry& e) {
+        return e.attempts.errors().contains(cause);
+      };
+      if (std::ranges::any_of(runner_.entries(), has_shown)) continue;
+      const std::string text = "outside the cases, " + finding + "; see adapter.log";
+      if (result.doubt.empty()) {
+        result.doubt = text;
+      } else {
+        result.notes.push_back(text);
+      }
     }
   }
 

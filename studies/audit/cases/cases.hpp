@@ -39,7 +39,7 @@ planner watchdog_after_outage, watchdog_overlaps_release, watchdog_after_nested_
 planner holders_share, holders_are_limited;
 planner readers_keep_writer_out, writer_keeps_readers_out, readers_after_writer;
 planner readers_after_lost_writer, reader_outlives_other_reader;
-planner readers_and_writers_queue, writer_times_out, reader_outlasts_leases;
+planner readers_and_writers_queue, writer_times_out, reader_outlasts_leases, waiting_reader_paused;
 
 // recovery.cpp
 planner reconnects, recovers_after_restart, recovers_after_failover, minority_down;

@@ -87,6 +87,17 @@ sequence reader_outlasts_leases(const subject& s) {
                              pace::expiring);
 }
 
+// A resumes with a place in the queue that has expired. Explored faults strike only one side of the
+// lock, and a reader often has its own code for this.
+sequence waiting_reader_paused(const subject& s) {
+  const duration timeout = time_to_outlast(contract_of(s, pace::expiring)) + 2 * s.tolerance + 2s;
+  sequence planned =
+      readers_and_writers({take(C), keep(C), wait(A, timeout), sleep()}, pace::expiring);
+  append_under(planned, {fault_kind::pause}, {sleep(), release(C)});
+  append(planned, {finish(A), probe(D), release(A), release(D), take(D), release(D)});
+  return planned;
+}
+
 sequence readers_and_writers_queue(const subject&) {
   return readers_and_writers({take(C), visit(A, 100ms), sleep(200ms), visit(D, 100ms), sleep(200ms),
                               visit(B, 100ms), sleep(200ms), release(C), finish(A), finish(D),

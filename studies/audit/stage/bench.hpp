@@ -112,6 +112,11 @@ class bench {
   // Remarks for the report. Each is kept once.
   void remark(const std::string& text);
   const std::vector<std::string>& remarks() const { return remarks_; }
+  // Returns how many client processes have stopped working after a case, including this one.
+  std::uint32_t count_replacement() { return ++replacements_; }
+
+  // Findings by cause, for conclusive errors in calls that belong to no case, such as a warm-up.
+  std::map<std::string, std::string> stray_errors;
 
   // Keys are handed out in turn, so that no two attempts meet.
   std::uint32_t next_keys(std::uint32_t count);
@@ -149,6 +154,7 @@ class bench {
   std::vector<std::shared_ptr<actor>> pool_;
   scope background_;
   std::vector<std::string> remarks_;
+  std::uint32_t replacements_ = 0;
   std::string error_;
   duration fastest_start_ = duration::max();
   std::uint32_t next_key_ = 0;

@@ -21,7 +21,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint32_t warm_up_key = 1000;
-constexpr std::size_t longest_key_name = 6;  // with one stray digit of a binary protocol
+constexpr std::uint32_t most_replacement_notes = 3;  // further ones would bury the other notes
+constexpr std::size_t longest_key_name = 6;          // with one stray digit of a binary protocol
 
 class early_verdict : public std::exception {
  public:
@@ -142,6 +143,14 @@ const history& stage::history_so_far() const {
 judgement stage::judge() const {
   return judges_progress_ ? check_history(contract_, history_so_far())
                           : check_safety(contract_, history_so_far());
+}
+
+void stage::keep_stray_errors() {
+  const history& h = history_so_far();
+  for (const violation& v : check_safety(contract_, h).violations) {
+    if (v.is_conclusive)
+      bench_.stray_errors.try_emplace(cause_of(h, v), notes_->log.cleaned(v.finding));
+  }
 }
 
 std::string stage::name_of_client(std::uint32_t number) const {
@@ -358,7 +367,7 @@ task<party> stage::join(role as) {
       const std::string& last_case = joined.process().last_case;
       if (joined.process().had_fault && !joined.last_call().crash.empty())
         report_late_crash(joined);
-      if (!works && !last_case.empty()) {
+      if (!works && !last_case.empty() && bench_.count_replacement() <= most_replacement_notes) {
         bench_.remark(
             fmt::format("after {}, a client process no longer worked and was replaced: {}",
                         last_case, joined.last_call().text()));
@@ -426,7 +435,7 @@ void stage::observe(const std::shared_ptr<seat>& first) {
 task<bool> stage::warm_up(party who) {
   const auto real_notes = std::exchange(
       notes_,
-      std::make_shared<recorder>(l(), std::vector<std::string>{}, std::vector<std::string>{}));
+      std::make_shared<recorder>(l(), common_prefixes(bench_.run_names()), about().secrets));
   bool works = false;
   try {
     // No case uses this timeout, so a client that sends each new timeout to the server always does.
@@ -446,6 +455,7 @@ task<bool> stage::warm_up(party who) {
   }
   if (!works) keys_.erase(warm_up_key);
   co_await l().sleep_for(50ms);  // for requests that the release did not wait for
+  keep_stray_errors();
   notes_ = real_notes;
   co_return works;
 }

@@ -59,6 +59,8 @@ class stage {
   void adopt(history made);
   const history& history_so_far() const;
   judgement judge() const;
+  // For a history that is about to be discarded. See bench::stray_errors.
+  void keep_stray_errors();
 
   // When the last party was ready. Starting a client can be slow without harming the case.
   time_point joined_at() const { return joined_at_; }

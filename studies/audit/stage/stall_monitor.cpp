@@ -53,10 +53,12 @@ task<void> stall_monitor::probe(stage& s) {
         co_await prober.make_call(operation::acquire, threshold_, patience, key);
     if (!attempt->was_refused()) co_await prober.release(key);
     finish_cycle();
+    s.keep_stray_errors();
     // A lock that cannot be released would make every later cycle wait.
     if (attempt->was_refused(refusal::deadline)) co_return;
     for (const violation& v : s.judge().violations) {
-      if (v.broken != rule::error || !v.is_immediate || std::exchange(has_reported, true)) continue;
+      if (v.broken != rule::error || !v.is_immediate || v.is_conclusive) continue;
+      if (std::exchange(has_reported, true)) continue;
       bench_.remark("in a client outside the cases, " + s.notes()->log.cleaned(v.finding));
     }
     s.notes()->log.clear();
