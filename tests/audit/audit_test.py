@@ -59,7 +59,7 @@ DEFECTS = [
     ("validity_from_reply", "acquire.slow-reply.1", "ignores a delay"),
     ("same_token", "tokens.increase", "not greater"),
     ("long_wait_throws", "timeout.kept", "throws without any fault: RuntimeError: the connection"),
-    ("few_threads", "generated.threads.4", "release throws without any fault: KeyError"),
+    ("few_threads", "generated.threads.4", "release fails with a programming error: KeyError"),
     ("refuses_once", "sequence.l.o0o1.ta-ra-sa-ta", "refused although the lock is free"),
     ("hides_close", "sequence.l.o0o1.ta-ra.g-a-1-2-1", "reports success but leaves the lock"),
     ("deletes_if_busy", "release.late-error", "delete another client's lock"),
@@ -133,7 +133,22 @@ class BrokenClients(InFolder):
                 with self.subTest(defect=defect, case=name):
                     self.assertEqual(cases[name]["result"], "FAIL", cases[name])
                     self.assertIn(finding, cases[name]["finding"])
-                    self.assertEqual(cases[name]["failures"], 3)
+                    is_conclusive = "programming error" in cases[name]["finding"]
+                    self.assertEqual(cases[name]["failures"], 1 if is_conclusive else 3)
+
+    def test_a_wrong_error_is_named_with_its_frequency_in_each_format(self):
+        for defect, glob, error in [
+            ("indexes_empty_reply", "re*.close.1", "programming error: IndexError: string index"),
+            ("passes_on_deadlock", "exclusion.two-processes", "without any fault: RuntimeError: Deadlock found"),
+        ]:
+            done = self.lockmark("audit", "--on", "local:redis", *FLAWED, "--case", glob,
+                                 "--set", f"options.defect={defect}", "--out", defect)
+            self.assertEqual(done.returncode, 1, done.stdout)
+            (folder,) = (self.folder / defect).glob("*-audit")
+            for form in ("text", "md", "html", "json", "csv", "junit"):
+                with self.subTest(defect=defect, format=form):
+                    text = " ".join(self.lockmark("report", "--format", form, folder).stdout.split())
+                    self.assertRegex(text, error + r".*; thrown (once|\d+ times) in \d+ case")
 
 
 class CorrectClients(InFolder):
@@ -362,6 +377,8 @@ class Outputs(InFolder):
             audit.send_signal(signal.SIGINT)
             result = json.loads(audit.communicate()[0])
             self.assertEqual((audit.returncode, result["complete"]), (3, False))
+            results = [case["result"] for case in result["cases"]]
+            self.assertGreater(results.count("NOT RUN"), results.count("INCONCLUSIVE") + 20)
         self.assertEqual(len(list(self.folder.glob("runs/*/audit.html"))), 2)
 
     def test_the_list_names_the_recorded_requests(self):

@@ -40,7 +40,7 @@ class Connection(threading.local):
                 if self.setup.password:
                     self.exchange("AUTH", self.setup.password)
             return self.exchange(*words)
-        except OSError:
+        except (OSError, IndexError):
             self.stream = None
             if retry:
                 return self.ask(*words)
@@ -54,6 +54,8 @@ class Connection(threading.local):
 
     def read(self):
         line = self.stream.readline().decode().strip()
+        if self.setup.options.get("defect") == "indexes_empty_reply" and line[0] == "-":
+            raise ConnectionError(line)
         if not line or line[0] == "-":
             raise ConnectionError(line or "connection closed")
         if line[0] == "+":
@@ -151,6 +153,8 @@ class FlawedLock(lockmark.Adapter):
             call.wait = 3600
         if 0 < call.wait < 0.005 and self.defect == "short_wait_throws":
             raise ValueError("sleep length must be non-negative")
+        if self.defect == "passes_on_deadlock" and self.calls[call.name] == 2:
+            raise RuntimeError("Deadlock found when trying to get lock; try restarting transaction")
         if self.defect == "counts_each_key":
             self.redis.ask("INCR", call.name + ":count")
         if self.defect == "token_comes_first":

@@ -227,6 +227,23 @@ BUGS = (
         buggy=("1.16.0",), controls=(), report="cirello-io/pglock#175",
         server="postgres", patterns=(Pattern("renew.overlap*", "release"),),
     ),
+    Bug(
+        "curator-index", Shipped("curator"), options=("kind=write",),
+        buggy=("2.7.1",), controls=("2.8.0",), report="apache/curator#732",
+        server="zookeeper", patterns=(Pattern("shared.reader-paused", "error"),),
+    ),
+    Bug(
+        "spring-jdbc-deadlock",
+        Maven(SPRING_JDBC.artifact, "Spring5JdbcLock.java", also=MYSQL_POOL),
+        options=("transactions=true",), buggy=("5.0.5.RELEASE",), controls=("5.0.6.RELEASE",),
+        report="spring-projects/spring-integration#2467",
+        server="mysql", patterns=(Pattern("exclusion.stress", "error"),),
+    ),
+    Bug(
+        "redisson-nested", Maven("org.redisson:redisson", "RedissonWatchdog.java"),
+        buggy=("3.45.1",), controls=("3.46.0",), report="redisson/redisson#6144",
+        server="redis", patterns=(Pattern("watchdog.after-nested", "exclusion"),),
+    ),
 )
 
 FALSE_ALARMS = (

@@ -1,5 +1,6 @@
-// Spring Integration 5's JdbcLockRegistry on MySQL, in autocommit mode. SpringJdbcLock.java needs
-// version 6. Each client has its own registry, as separate applications would.
+// Spring Integration 5's JdbcLockRegistry on MySQL. SpringJdbcLock.java needs version 6. Each
+// client has its own registry, as separate applications would. It runs in autocommit mode, or with
+// options.transactions=true in the transactions that the repository's annotations ask for.
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -7,9 +8,14 @@ import java.util.concurrent.locks.Lock;
 import lockmark.Adapter;
 import lockmark.Call;
 import lockmark.Setup;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
+import org.springframework.integration.jdbc.lock.LockRepository;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 public final class Spring5JdbcLock extends Adapter<Lock> {
   private final ThreadLocal<JdbcLockRegistry> registries = ThreadLocal.withInitial(this::registry);
@@ -21,7 +27,9 @@ public final class Spring5JdbcLock extends Adapter<Lock> {
   @Override
   public void connect(Setup setup) {
     this.setup = setup;
-    pool.setJdbcUrl("jdbc:mariadb://" + setup.hosts.get(0) + "/" + setup.path);
+    // Spring 5.0 has no error codes for MariaDB, and would not recognize a duplicate key.
+    pool.setJdbcUrl(
+        "jdbc:mariadb://" + setup.hosts.get(0) + "/" + setup.path + "?useMysqlMetadata=true");
     pool.setUsername(setup.user);
     pool.setPassword(setup.password);
     pool.setMinimumIdle(1);
@@ -36,7 +44,13 @@ public final class Spring5JdbcLock extends Adapter<Lock> {
     repository.setRegion(setup.run);
     repository.setTimeToLive((int) setup.lease.toMillis());
     repository.afterPropertiesSet();
-    return new JdbcLockRegistry(repository);
+    if (!setup.option("transactions", "false").equals("true")) {
+      return new JdbcLockRegistry(repository);
+    }
+    var proxy = new ProxyFactory(repository);
+    proxy.addAdvice(new TransactionInterceptor(
+        new DataSourceTransactionManager(pool), new AnnotationTransactionAttributeSource()));
+    return new JdbcLockRegistry((LockRepository) proxy.getProxy());
   }
 
   @Override
