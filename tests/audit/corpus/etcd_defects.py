@@ -15,6 +15,17 @@ class RenewIgnoresTtl(LeasedKey):
         return True
 
 
+@defect("etcd-renew-hides-errors", "renewal validity exclusion")
+class RenewHidesErrors(LeasedKey):
+    """Reports a renewal although its keep-alive has failed."""
+
+    def extend(self, hold, limit):
+        try:
+            return super().extend(hold, limit)
+        except OSError:
+            return True
+
+
 @defect("etcd-granted-after-session-ended", "exclusion tokens", "etcd-io/etcd#9921")
 class GrantedAfterSessionEnded(FairQueue):
     """A waiter does not notice that its session ended, and is granted the lock without a key."""
