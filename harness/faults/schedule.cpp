@@ -86,11 +86,16 @@ task<void> schedule::keep(appointment* mine) {
   for (;;) {
     const bool came = co_await wait(mine, due);
     if (!came && mine->times == 0 && mine->plan.on.empty()) {
+      // A timer is this late only if its thread did not run.
+      const bool has_stalled = loop_.now() > due + std::chrono::seconds{1};
       missed_.push_back(fmt::format(
-          "faults.{}: the fault was not injected, because it is due at {} and the measurement "
-          "ended after {:.1f} s; lengthen the run or move the fault",
+          "faults.{}: the fault was not injected, because it is due at {} and {} after {:.1f} s; "
+          "{}",
           mine->number, config::print_duration(mine->plan.at),
-          std::chrono::duration<double>(loop_.now() - window_).count()));
+          has_stalled ? "lockmark stalled until the measurement ended" : "the measurement ended",
+          std::chrono::duration<double>(loop_.now() - window_).count(),
+          has_stalled ? "run it again on a less busy machine"
+                      : "lengthen the run or move the fault"));
     }
     if (!came) co_return;
     ++mine->times;
