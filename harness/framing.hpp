@@ -44,6 +44,9 @@ struct wire_message {
   std::optional<duration> session_timeout{};
 };
 
+// The start of the names of requests that name no key, and that share a connection with the calls
+// of other clients.
+inline constexpr std::string_view lease_request_prefix = "Lease/";
 // The name of a request that extends a lease without naming a key. Only the lock knows whether it
 // renews a hold, or is the heartbeat of a session.
 inline constexpr std::string_view keepalive_name = "Lease/LeaseKeepAlive";

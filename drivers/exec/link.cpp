@@ -250,6 +250,8 @@ void link::take_line(std::string_view line) {
 void link::take_ready(answer said, std::string_view line) {
   if (!said.is_ready) return broke("reported that it is not ready", line, last_request_);
   if (greeted_ && said.what == answer::kind::failed) {
+    reported_failure_ = without_secrets(said.text);
+    log_.add(said.text + "\n");
     const bool has_trace = said.text.find('\n') != std::string::npos;
     return fail(has_trace ? "failed" : "failed " + when_it_failed(), said.text);
   }

@@ -73,6 +73,8 @@ class link {
 
   bool dead() const { return dead_; }
   bool alive() const { return !dead_ && alive_; }
+  // The text of the "failed" message with which the child has ended the run, if any.
+  const std::string& reported_failure() const { return reported_failure_; }
   // Why the child is dead. REQUIRES: dead().
   std::string sentence() const;
   // The program and its failure `deed`, in one sentence, with the last lines of its standard error.
@@ -144,6 +146,7 @@ class link {
   bool alive_ = true;
   std::size_t longest_line_ = longest_line;
   bool shows_errors_ = true;
+  std::string reported_failure_;
   std::string how_;         // how the child died
   signal over_for_reader_;  // the child has ended; one signal per possible waiter
   signal over_for_writer_;

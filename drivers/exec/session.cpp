@@ -6,6 +6,18 @@
 #include <utility>
 
 namespace lockmark::exec {
+namespace {
+
+// A helper ends the run instead of replying if an exception looks like a mistake in the adapter. It
+// may put the operation before the exception.
+reply_details details_of_failure(operation op, std::string_view failure) {
+  const std::string start = fmt::format("{}: ", name_of(op));
+  if (failure.starts_with(start)) failure.remove_prefix(start.size());
+  return {.error = quoted_line(failure.substr(0, failure.find('\n'))),
+          .trace = std::string(failure)};
+}
+
+}  // namespace
 
 exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
                            std::uint64_t key_count, key_namer name_of, bool runs_cycles)
@@ -63,7 +75,10 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   client.last_reply = {};
   const auto said = co_await link_->ask(id, std::move(line), limit);
   if (!said) {
-    if (link_->dead()) co_return doubt::connection_lost;
+    if (link_->dead()) {
+      client.last_reply = details_of_failure(op, link_->reported_failure());
+      co_return doubt::connection_lost;
+    }
     add_overdue(id, {r, op == operation::acquire});
     on_error_(no_external_reply);
     co_return doubt::deadline;

@@ -245,6 +245,9 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
     append(planned, {finish(A), release(A), take(C), release(C)});
   }
   append_aftermath(s, planned);
+  // Once A has worked again, this fault no longer explains an error.
+  if (what == fault_kind::error_reply || what == fault_kind::cancel)
+    append(planned, {take(A), release(A)});
   return planned;
 }
 

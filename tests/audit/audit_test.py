@@ -59,6 +59,8 @@ DEFECTS = [
     ("validity_from_reply", "acquire.slow-reply.1", "ignores a delay"),
     ("same_token", "tokens.increase", "not greater"),
     ("long_wait_throws", "timeout.kept", "throws without any fault: RuntimeError: the connection"),
+    ("renew_error_has_typo", "renew.reset.1", "programming error: AttributeError"),
+    ("stale_after_error", "release.error-reply.1", "without any fault: RuntimeError: stale"),
     ("few_threads", "generated.threads.4", "release fails with a programming error: KeyError"),
     ("refuses_once", "sequence.l.o0o1.ta-ra-sa-ta", "refused although the lock is free"),
     ("hides_close", "sequence.l.o0o1.ta-ra.g-a-1-2-1", "reports success but leaves the lock"),

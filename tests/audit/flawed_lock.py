@@ -78,7 +78,7 @@ class FlawedLock(lockmark.Adapter):
         self.redis = Connection(setup, 1 if self.times_out else None)
         self.redis.ask("PING")
         self.released = set()
-        self.tried = set()
+        self.tried, self.stale = set(), {}
         self.calls, self.holds = collections.Counter(), set()
         setup.label = f"flawed {self.defect}"
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
@@ -155,6 +155,8 @@ class FlawedLock(lockmark.Adapter):
             raise ValueError("sleep length must be non-negative")
         if self.defect == "passes_on_deadlock" and self.calls[call.name] == 2:
             raise RuntimeError("Deadlock found when trying to get lock; try restarting transaction")
+        if self.stale.get(call.name) == self.calls[call.name]:
+            raise RuntimeError("stale state")
         if self.defect == "counts_each_key":
             self.redis.ask("INCR", call.name + ":count")
         if self.defect == "token_comes_first":
@@ -251,6 +253,8 @@ class FlawedLock(lockmark.Adapter):
         try:
             was_owner = ask("EVAL", RELEASE, 1, call.name, owner)
         except OSError as error:
+            if self.defect == "stale_after_error":
+                self.stale[call.name] = self.calls[call.name] + 2
             if self.defect == "hides_close" and "connection closed" in str(error):
                 return True
             if self.defect == "deletes_if_busy" and "BUSY" in str(error):
@@ -281,6 +285,8 @@ class FlawedLock(lockmark.Adapter):
         try:
             renewed = self.extend(RENEW, owner, call)
         except OSError:
+            if self.defect == "renew_error_has_typo":
+                self.reconect()
             if self.defect != "renew_hides_errors":
                 raise
             renewed = True

@@ -141,6 +141,19 @@ func errorText(err error) string {
 	return err.Error()
 }
 
+// describeError starts with the panic if a library has recovered from one and wrapped it.
+func describeError(err error) string {
+	text := errorText(err)
+	var defect runtime.Error
+	if value := reflect.ValueOf(err); value.Kind() == reflect.Ptr && value.IsNil() {
+		return text
+	}
+	if errors.As(err, &defect) {
+		return fmt.Sprintf("panic: %v (recovered as: %s)", defect, text)
+	}
+	return text
+}
+
 // errorLog keeps repeated errors from flooding standard error.
 type errorLog struct {
 	sync.Mutex
@@ -148,7 +161,7 @@ type errorLog struct {
 }
 
 func (s *session) doubt(op *operation, err error) *result {
-	r := &result{Outcome: "doubt", Why: "lost", Error: s.redact(errorText(err))}
+	r := &result{Outcome: "doubt", Why: "lost", Error: s.redact(describeError(err))}
 	log := &s.errorLog
 	log.Lock()
 	defer log.Unlock()

@@ -175,6 +175,29 @@ class Files(GoCase):
         code = 'import "lockmark"\nfunc main() { lockmark.Run(lockmark.Adapter{}) }'
         self.assertIn("has no Acquire", self.adapter(self.write("a.go", code)).ready["failed"])
 
+    def test_recovered_runtime_error_comes_first(self):
+        code = """import ("context"; "lockmark")
+            type hidden struct{ cause error }
+            func (h hidden) Error() string { return "failed" }
+            func (h hidden) Unwrap() error { return h.cause }
+            func acquire(context.Context, *lockmark.Call) (_ lockmark.Handle, err error) {
+                defer func() { err = hidden{recover().(error)} }()
+                var counts map[int]int
+                counts[0]++
+                return
+            }
+            func release(context.Context, lockmark.Handle, *lockmark.Call) (bool, error) {
+                return true, nil
+            }
+            func main() {
+                connect := func(*lockmark.Setup) error { return nil }
+                lockmark.Run(lockmark.Adapter{Connect: connect, Acquire: acquire, Release: release})
+            }"""
+        self.assertEqual(
+            self.adapter(self.write("a.go", code)).call("acquire", "a")["error"],
+            "panic: assignment to entry in nil map (recovered as: failed)",
+        )
+
     def test_compile_error_is_all_that_is_printed(self):
         self.write("a.go", "func main() { typo() }")
         done = self.launch("a.go")

@@ -110,6 +110,24 @@ class Errors(NodeCase):
         outcomes = [lock.call("acquire", key)["outcome"] for key in ("null", "library", "a", "b")]
         self.assertEqual(outcomes, ["doubt", "doubt", "granted", "doubt"])
 
+    def test_an_error_starts_with_the_type_at_fault(self):
+        lock = self.adapter(
+            """acquire(call) {
+              if (call.key === "a") return true;
+              if (call.key === "own") throw new (class LeaseError extends RangeError {})("down");
+              if (call.key === "group") throw new AggregateError([1, new RangeError("r")], "all");
+              const fetched = new TypeError("fetch failed", { cause: new Error("reset") });
+              const cause = call.key === "fetch" ? fetched : new TypeError("t");
+              throw new Error("failed", { cause });
+            }, release() {}"""
+        )
+        lock.call("acquire", "a")
+        self.assertEqual(
+            [lock.call("acquire", key)["error"] for key in ("own", "group", "fetch", "wrapped")],
+            ["LeaseError: down", "RangeError: r (wrapped in AggregateError)", "Error: failed",
+             "TypeError: t (wrapped in Error)"],
+        )
+
     def test_trace_is_sent_once_and_redacted(self):
         lock = self.adapter(
             """connect(setup) { this.secret = setup.password; },

@@ -75,6 +75,20 @@ class Errors(WithSource):
         lock.write(op="close")
         self.assertEqual(lock.child.stderr.read().count("Traceback"), 3)
 
+    def test_a_wrapped_programming_error_comes_first(self):
+        lock = self.adapter("""
+            def acquire(self, call):
+                if call.key == "group": raise ExceptionGroup("all", [OSError(), IndexError("i")])
+                if call.key == "lookup": raise RuntimeError("not held") from KeyError("k")
+                if call.key == "closed": raise ConnectionError("gone") from AttributeError("a")
+                raise RuntimeError("failed") from AttributeError("a")
+        """)
+        self.assertEqual(
+            [lock.call("acquire", key)["error"] for key in ("group", "lookup", "closed", "a")],
+            ["IndexError: i (wrapped in ExceptionGroup)", "RuntimeError: not held",
+             "ConnectionError: gone", "AttributeError: a (wrapped in RuntimeError)"],
+        )
+
     def test_forgotten_await(self):
         for body in (
             "def acquire(self, call): return asyncio.sleep(0)",

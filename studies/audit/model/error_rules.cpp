@@ -165,6 +165,11 @@ void check_crashes(const evidence& e, judgement& found) {
   if (crashed == e.h.calls.end()) return;
   if (fault_before_end(e.h, *crashed) == nullptr && !e.h.former_victims.contains(crashed->process))
     return;
+  // The helper has ended the process because of an error that is reported already.
+  const auto is_last_error = [&crashed](const violation& v) {
+    return v.is_conclusive && !v.is_transient && v.culprit->process == crashed->process;
+  };
+  if (std::ranges::any_of(found.violations, is_last_error)) return;
   const bool may_have_lost_lock = std::ranges::any_of(e.holds, [&](const hold& held) {
     return held.grant->process == crashed->process && held.exposed_by != nullptr &&
            held.certain_until < held.given_up_at;

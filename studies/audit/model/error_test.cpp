@@ -70,6 +70,7 @@ TEST(model_errors, of_programming_are_findings_in_each_language_despite_a_fault)
         "ValueError: not enough values to unpack (expected 2, got 0)",
         "java.lang.IndexOutOfBoundsException: Index 2147483647 out of bounds for length 0",
         "java.lang.NullPointerException", "panic: close of closed channel", "panic: EOF",
+        "lock: assignment to entry in nil map",
         "lock: recovered: runtime error: index out of range [0] with length 0",
         "TypeError: Cannot read properties of undefined (reading 'id')",
         "RangeError [ERR_OUT_OF_RANGE]: The value of offset is out of range"}) {
@@ -84,7 +85,8 @@ TEST(model_errors, of_a_lost_connection_are_correct) {
        {"ConnectionError: Error 104 while reading: KeyError", "EtcdKeyError: gone",
         "java.net.SocketException: Connection reset", "TypeError: fetch failed",
         "java.util.NoSuchElementException: Unable to validate object", "EOF",
-        "org.example.IndexOutOfBoundsException", "Error: read ECONNRESET"}) {
+        "org.example.IndexOutOfBoundsException", "Error: read ECONNRESET",
+        "container runtime error: EOF"}) {
     EXPECT_TRUE(acquire_after_fault(disruption::reset, error).judge().violations.empty()) << error;
   }
 }
@@ -140,7 +142,8 @@ TEST(model_errors, that_end_the_process_are_findings_even_if_the_lock_may_be_los
   EXPECT_THAT(verdict_after("panic: runtime error: invalid memory address"),
               testing::EndsWith("crashes after a fault: panic: runtime error: invalid memory "
                                 "address"));
-  for (const char* output : {"panic: the lock is lost", "release: panic: runtime error: x"})
+  for (const char* output :
+       {"panic: the lock is lost", "release: panic: runtime error: index out of range"})
     EXPECT_THAT(verdict_after(output), testing::Not(StartsWith("recovery")));
 }
 

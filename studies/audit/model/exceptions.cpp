@@ -1,6 +1,6 @@
-// The helpers send "TYPE: MESSAGE" in Python, Java and Node.js, and "panic: MESSAGE" in Go. Java's
-// helper sends the root cause. Reading this text, instead of a field of the protocol, also covers
-// the adapters of earlier releases and the last output of a process that has crashed.
+// The helpers send "TYPE: MESSAGE" in Python, Java and Node.js, and "panic: MESSAGE" in Go. They
+// put a programming error first if another error wraps it. Reading this text, instead of a field of
+// the protocol, also covers adapters without a helper, and the last output of a crashed process.
 #include "studies/audit/model/exceptions.hpp"
 
 #include <algorithm>
@@ -37,9 +37,15 @@ constexpr auto defect_messages = std::to_array<std::string_view>({
     "ValueError: too many values to unpack", "error: unpack requires a buffer",
     "error: unpack_from requires a buffer",
     "java.util.NoSuchElementException: No value present",
-    "panic: assignment to entry in nil map", "panic: close of ", "panic: interface conversion",
-    "panic: send on closed channel", "panic: sync: ",
-    "fatal error: concurrent map", "fatal error: sync: "});
+    "panic: runtime error: ", "panic: sync: ", "fatal error: concurrent map",
+    "fatal error: sync: ", "the error is a nil "});
+
+// A Go library may recover from these panics, and keep only their text in an error of its own.
+constexpr auto go_runtime_messages = std::to_array<std::string_view>({
+    "runtime error: invalid memory address", "runtime error: index out of range",
+    "runtime error: slice bounds out of range", "runtime error: integer divide by zero",
+    "assignment to entry in nil map", "interface conversion: ", "close of closed channel",
+    "close of nil channel", "send on closed channel"});
 
 // Node.js reports a network failure of fetch() and of HTTP streams with these.
 constexpr auto network_type_errors = std::to_array<std::string_view>({
@@ -49,8 +55,10 @@ constexpr auto conflict_messages = std::to_array<std::string_view>({
     "deadlock found", "deadlock detected", "could not serialize", "serialization failure"});
 // clang-format on
 
-// A Go library may recover from this panic, and return it inside an error of its own.
-constexpr std::string_view go_runtime_error = "runtime error: ";
+bool has_go_runtime_message(std::string_view line) {
+  return std::ranges::any_of(go_runtime_messages,
+                             [line](std::string_view words) { return line.contains(words); });
+}
 
 }  // namespace
 
@@ -61,7 +69,7 @@ bool is_programming_error(std::string_view text) {
   const std::string_view type = text.substr(0, text.find_first_of(": \\"));
   return std::ranges::contains(defect_types, type) ||
          std::ranges::any_of(defect_messages, is_start) ||
-         error_line_of(text).contains(go_runtime_error);
+         has_go_runtime_message(error_line_of(text));
 }
 
 bool is_panic(std::string_view text) {
@@ -80,7 +88,7 @@ std::string_view uncaught_error_in(std::string_view output) {
   if (output.contains("File \"")) return {};
   for (const std::string_view raw : split(output, '\n')) {
     const std::string_view line = trimmed(raw);
-    const bool is_logged = line.contains(go_runtime_error) && !is_panic(line);
+    const bool is_logged = has_go_runtime_message(line) && !is_panic(line);
     if (is_programming_error(line) && !is_logged) return line;
   }
   return {};

@@ -411,7 +411,9 @@ void stage::observe(const std::shared_ptr<seat>& first) {
     const bool is_ours = is_reply || named || !is_shared || is_only_caller;
     if (is_ours) notes_->add_message(who->process, connection, named, m);
     // It is probably ours if it follows one of ours, which is enough for the trace.
-    if (!is_ours && !(is_calling && on_our_key.contains(connection))) return;
+    const bool follows_ours =
+        is_calling && on_our_key.contains(connection) && !m.name.starts_with(lease_request_prefix);
+    if (!is_ours && !follows_ours) return;
     notes_->log.add(who->name, connection, without_other_keys(m), named.value_or(0));
   };
   in.loss_observers[who->place.client] = [this, who](std::optional<std::uint32_t> client,

@@ -1,7 +1,7 @@
 // Turns an adapter's exceptions into outcomes, traces and fatal errors.
 "use strict";
 const { send } = require("./output.js");
-const { framesOf, isInAdapter, messageOf, traceOf } = require("./stack.js");
+const { descriptionOf, framesOf, isInAdapter, traceOf } = require("./stack.js");
 
 // Formatting a stack takes longer than a lock call, so a flood of errors is only sampled.
 const STACKS_PER_SECOND = 100;
@@ -46,7 +46,7 @@ class Errors {
   /** @param {keyof Errors["worked"]} op @param {unknown} error @returns {Record<string, any>} */
   outcomeOf(op, error) {
     if (error instanceof Refused) return refusal(error.why);
-    const doubt = { outcome: "doubt", why: "lost", error: this.redact(messageOf(error)) };
+    const doubt = { outcome: "doubt", why: "lost", error: this.redact(descriptionOf(error)) };
     const type = `${op} ${error instanceof Error ? error.name : typeof error}`;
     if (!this.mayReadStack(type)) return doubt;
     const frames = framesOf(error);

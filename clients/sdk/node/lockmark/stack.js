@@ -58,6 +58,28 @@ function messageOf(error) {
   }
 }
 
+const DEFECTS = [TypeError, RangeError, ReferenceError];
+
+/** The programming error that this one is or wraps. @param {any} error @returns {any} */
+function defectIn(error, depth = 0) {
+  // fetch() reports a network failure as a TypeError with a cause.
+  if (DEFECTS.includes(error?.constructor) && !error.cause) return error;
+  if (depth >= MAX_CAUSES || /Connection|Timeout/.test(error?.constructor?.name)) return undefined;
+  const inner = error instanceof AggregateError ? error.errors : [];
+  return [...inner, error?.cause].map((part) => part && defectIn(part, depth + 1)).find(Boolean);
+}
+
+/** The message, starting with the type that tells whose fault it is. @param {any} error */
+function descriptionOf(error) {
+  const defect = defectIn(error);
+  if (defect === error) return messageOf(error);
+  const type = error?.constructor?.name;
+  if (defect) return `${messageOf(defect)} (wrapped in ${type})`;
+  // A subclass inherits the name of the built-in type.
+  const base = DEFECTS.find((kind) => error instanceof kind && error.name === kind.name);
+  return base && type && !error.code ? `${type}: ${error.message}` : messageOf(error);
+}
+
 /**
  * The message, frames and causes of an error, without the frames of this library and of Node.js.
  * @param {any} error @returns {string}
@@ -74,4 +96,4 @@ function traceOf(error, depth = 0) {
   return `${trace}\nCaused by: ${traceOf(error.cause, depth + 1)}`;
 }
 
-module.exports = { framesOf, isHelper, isInAdapter, isLocal, messageOf, traceOf };
+module.exports = { descriptionOf, framesOf, isHelper, isInAdapter, isLocal, traceOf };

@@ -15,6 +15,9 @@ from ._output import send
 
 _PACKAGE = os.path.dirname(__file__) + os.sep
 _MAX_TEXT = 20_000
+_MAX_CAUSES = 5
+# Without KeyError, because code often turns a failed lookup into an error of its own on purpose.
+_DEFECTS = (AttributeError, IndexError, NameError, TypeError, UnboundLocalError, ZeroDivisionError)
 
 
 def _origin(error: BaseException) -> tuple[str, int]:
@@ -44,6 +47,27 @@ def _summary(error: BaseException) -> str:
         return f"{type(error).__name__}: {error}"
     except Exception:  # its __str__ is broken
         return type(error).__name__
+
+
+def _defect_in(error: BaseException, depth: int = 0) -> BaseException | None:
+    """The programming error that this one wraps, if any."""
+    if type(error) in _DEFECTS:
+        return error
+    inner = getattr(error, "exceptions", ())  # of an ExceptionGroup
+    parts = list(inner) if isinstance(inner, tuple) else []
+    # A library may turn any error of a closed socket into its error for a lost connection.
+    names = " ".join(kind.__name__ for kind in type(error).__mro__)
+    if error.__cause__ and not any(word in names for word in ("Connection", "OSError", "Timeout")):
+        parts.append(error.__cause__)
+    found = (_defect_in(part, depth + 1) for part in parts if depth < _MAX_CAUSES)
+    return next((defect for defect in found if defect is not None), None)
+
+
+def _description(error: BaseException) -> str:
+    defect = _defect_in(error)
+    if defect is None or defect is error:
+        return _summary(error)
+    return f"{_summary(defect)} (wrapped in {type(error).__name__})"
 
 
 class Errors:
@@ -115,7 +139,7 @@ class Errors:
             if error.why == "cancelled" and op == "release":
                 return {"outcome": "doubt", "why": "lost", "cancelled": True}
             return {"outcome": "refused", "why": error.why}
-        reply = {"outcome": "doubt", "why": "lost", "error": self._redact(_summary(error))}
+        reply = {"outcome": "doubt", "why": "lost", "error": self._redact(_description(error))}
         file, line = _origin(error)
         if self._is_mistake(op, error, file):
             self.fail(error, op)
