@@ -140,7 +140,7 @@ std::string file_in_command(const config::job& job) {
 }
 
 std::string progress_text(const audit::audit_progress& p) {
-  const std::string cases = fmt::format("{} of {} cases", p.done, p.all);
+  std::string cases = fmt::format("{} of {} cases", p.done, p.all);
   if (!p.left || p.done == p.all) return cases;
   const auto rounded = std::chrono::ceil<std::chrono::duration<std::int64_t, std::deca>>(*p.left);
   return fmt::format("{}, about {} left", cases,
