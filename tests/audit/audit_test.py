@@ -379,8 +379,9 @@ class Outputs(InFolder):
             audit.send_signal(signal.SIGINT)
             result = json.loads(audit.communicate()[0])
             self.assertEqual((audit.returncode, result["complete"]), (3, False))
-            results = [case["result"] for case in result["cases"]]
-            self.assertGreater(results.count("NOT RUN"), results.count("INCONCLUSIVE") + 20)
+        # Only the second audit got far enough to know its cases.
+        results = [case["result"] for case in result["cases"]]
+        self.assertGreater(results.count("NOT RUN"), results.count("INCONCLUSIVE") + 20)
         self.assertEqual(len(list(self.folder.glob("runs/*/audit.html"))), 2)
 
     def test_the_list_names_the_recorded_requests(self):
