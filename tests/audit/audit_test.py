@@ -141,7 +141,8 @@ class BrokenClients(InFolder):
     def test_a_wrong_error_is_named_with_its_frequency_in_each_format(self):
         for defect, glob, error in [
             ("indexes_empty_reply", "re*.close.1", "programming error: IndexError: string index"),
-            ("passes_on_deadlock", "exclusion.two-processes", "without any fault: RuntimeError: Deadlock found"),
+            ("passes_on_deadlock", "exclusion.two-processes",
+             "without any fault: RuntimeError: Deadlock found"),
         ]:
             done = self.lockmark("audit", "--on", "local:redis", *FLAWED, "--case", glob,
                                  "--set", f"options.defect={defect}", "--out", defect)
