@@ -50,10 +50,6 @@ judgement by_severity(judgement found) {
 
 }  // namespace
 
-std::string_view name_of(rule r) {
-  return rule_names.at(static_cast<std::size_t>(r));
-}
-
 std::string in_milliseconds(duration d) {
   return fmt::format("{} ms", d / std::chrono::milliseconds{1});
 }

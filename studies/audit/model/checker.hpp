@@ -41,7 +41,9 @@ inline constexpr std::array<std::string_view, 18> rule_names{
     "false-loss",    "error",     "leftover", "stall",    "recovery", "wake-up",
     "early-refusal", "timeout",   "order",    "watchdog", "leak",     "convention"};
 
-std::string_view name_of(rule r);
+constexpr std::string_view name_of(rule r) {
+  return rule_names.at(static_cast<std::size_t>(r));
+}
 
 struct violation {
   rule broken = rule::exclusion;
