@@ -89,7 +89,11 @@ class schedules : public testing::Test {
       co_await loop_.sleep_until(from_ns(0) + glance);
       active_.push_back(schedule_->active());
     }
-    co_await loop_.sleep_until(from_ns(0) + stop_at);
+    if (stalls_) {
+      clock_.advance(stop_at);
+    } else {
+      co_await loop_.sleep_until(from_ns(0) + stop_at);
+    }
     schedule_->stop();
     co_await schedule_->join();
   }
@@ -98,6 +102,7 @@ class schedules : public testing::Test {
   loop loop_{clock_};
   notebook injector_{loop_};
   std::vector<duration> glances_;
+  bool stalls_ = false;  // no timer fires before the faults are stopped
   std::vector<std::vector<std::string>> active_;
   std::unique_ptr<schedule> schedule_;
 };
@@ -161,6 +166,17 @@ TEST_F(schedules, end_what_is_on_when_the_window_ends) {
   EXPECT_THAT(injector_.notes,
               ElementsAre("2000 begin master", "4000 end 1 master", "4000 end_all"));
   EXPECT_EQ(schedule_->all()[0].lasted, 2s);
+}
+
+TEST_F(schedules, advise_a_longer_run_for_a_fault_after_its_end) {
+  play({pause_of("holder", 20s, 1s)}, 4s);
+  EXPECT_THAT(schedule_->missed(), ElementsAre(HasSubstr("lengthen the run")));
+}
+
+TEST_F(schedules, blame_a_stall_that_made_them_miss_a_fault) {
+  stalls_ = true;
+  play({pause_of("holder", 2s, 1s)}, 4s);
+  EXPECT_THAT(schedule_->missed(), ElementsAre(HasSubstr("lockmark stalled")));
 }
 
 // A server killed for good is down until the end; killing a participant is instantaneous.
