@@ -69,6 +69,8 @@ enum class note_topic : std::uint8_t { none, overrun, leftover, state_per_key, s
 struct error_count {
   std::string finding{};  // about its first occurrence
   std::uint64_t times = 0;
+  rule broken = rule::error;
+  std::string type{};  // see type_of_error
 };
 using errors_by_cause = std::map<std::string, error_count>;
 

@@ -126,10 +126,10 @@ violation programming_error(const call_record& c) {
 }
 
 // Each kind of error is one violation, however often it occurs.
-void add_error(const evidence& e, violation v, judgement& found) {
+void add_error(const evidence& e, violation v, std::string_view text, judgement& found) {
   error_count& seen = found.errors[cause_of(e.h, v)];
   if (seen.times++ > 0) return;
-  seen.finding = v.finding;
+  seen = {v.finding, 1, v.broken, type_of_error(text)};
   found.violations.push_back(std::move(v));
 }
 
@@ -138,7 +138,7 @@ void add_error(const evidence& e, violation v, judgement& found) {
 void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found) {
   if (is_misuse(e, c, held)) return;
   if (is_programming_error(c.error) || (is_panic(c.error) && !may_be_rejected(c, held)))
-    return add_error(e, programming_error(c), found);
+    return add_error(e, programming_error(c), c.error, found);
   if (is_explained_by_fault(e, c)) return;
   if (c.what == operation::acquire && !c.is_try() && c.wait < usable_timeout && !c.error.empty()) {
     found.note = fmt::format("with a timeout of {}, acquire throws: {}", in_milliseconds(c.wait),
@@ -152,7 +152,7 @@ void judge_error(const evidence& e, const call_record& c, const hold* held, judg
     found.doubt = unexplained_error(c).finding +
                   "; if this reports the timeout, the adapter must return a refusal instead";
   } else if (!c.error.empty() && !may_be_earlier_fault) {
-    add_error(e, unexplained_error(c), found);
+    add_error(e, unexplained_error(c), c.error, found);
   } else if (found.doubt.empty()) {
     found.doubt = c.error.empty() ? std::string(name_of(c.what)) + " fails without any fault"
                                   : unexplained_error(c).finding;
@@ -186,7 +186,7 @@ void check_crashes(const evidence& e, judgement& found) {
   v.is_conclusive = true;
   v.witness = &*crashed;
   v.finding += fmt::format(": {}", error);
-  add_error(e, std::move(v), found);
+  add_error(e, std::move(v), error, found);
 }
 
 }  // namespace lockmark::audit

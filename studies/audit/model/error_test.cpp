@@ -158,5 +158,25 @@ TEST(error_kinds, ignore_values_but_tell_programming_errors_apart) {
   EXPECT_NE(kind_of_error("TypeError: a is null"), kind_of_error("TypeError: b is no function"));
 }
 
+TEST(error_kinds, ignore_a_quoted_value_but_not_a_quoted_name) {
+  EXPECT_EQ(kind_of_error("KeyError: 'orders'"), kind_of_error("KeyError: b'users'"));
+  EXPECT_EQ(kind_of_error("java.lang.NumberFormatException: For input string: \"a b\""),
+            "java.lang.NumberFormatException For input string");
+  EXPECT_NE(kind_of_error("AttributeError: 'NoneType' object has no attribute 'send'"),
+            kind_of_error("AttributeError: 'NoneType' object has no attribute 'close'"));
+}
+
+TEST(error_types, are_one_word_in_each_language) {
+  for (const auto& [text, type] :
+       {std::pair{"KeyError: 'k7'", "KeyError"},
+        {"java.lang.NullPointerException\\x0aat a.B", "java.lang.NullPointerException"},
+        {"RangeError [ERR_OUT_OF_RANGE]: The value is 7", "RangeError-ERR_OUT_OF_RANGE"},
+        {"panic: runtime error: index out of range [3] with length 0",
+         "panic-runtime-error-index-out-of-range"},
+        {"lock k7 is #taken, try again: EOF", "lock-is-taken-try-again"}}) {
+    EXPECT_EQ(type_of_error(text), type);
+  }
+}
+
 }  // namespace
 }  // namespace lockmark::audit

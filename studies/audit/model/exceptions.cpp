@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
+#include <ranges>
 #include <vector>
 
 #include "harness/base/lists.hpp"
@@ -55,9 +57,34 @@ constexpr auto conflict_messages = std::to_array<std::string_view>({
     "deadlock found", "deadlock detected", "could not serialize", "serialization failure"});
 // clang-format on
 
+// Enough for "panic: runtime error: index out of range".
+constexpr std::ptrdiff_t most_words_in_type = 7;
+
 bool has_go_runtime_message(std::string_view line) {
   return std::ranges::any_of(go_runtime_messages,
                              [line](std::string_view words) { return line.contains(words); });
+}
+
+// A quotation that follows the last colon is a value, as in "KeyError: 'orders'". Other quotations
+// name a part of the code, as in "'NoneType' object has no attribute 'send'".
+std::string_view without_quoted_value(std::string_view line) {
+  if (!line.ends_with('\'') && !line.ends_with('"')) return line;
+  const std::size_t opening = line.substr(0, line.size() - 1).rfind(line.back());
+  if (opening == line.npos) return line;
+  std::string_view before = line.substr(0, opening);
+  if (before.ends_with('b')) before.remove_suffix(1);  // Python's bytes
+  return before.ends_with(": ") ? before : line;
+}
+
+// The words of the first line that are the same in each occurrence. A number is taken for a value.
+std::vector<std::string> constant_words_of(std::string_view text, bool with_message) {
+  const std::string_view line = text.substr(0, text.find_first_of(with_message ? "\\" : ":\\"));
+  std::vector<std::string> words = words_in(without_quoted_value(line), " :");
+  const auto is_value = [](const std::string& word) {
+    return word.find_first_of("0123456789") != word.npos;
+  };
+  if (words.size() > 1) std::erase_if(words, is_value);
+  return words;
 }
 
 }  // namespace
@@ -100,13 +127,18 @@ std::string_view error_line_of(std::string_view text) {
 
 std::string kind_of_error(std::string_view text) {
   const bool needs_message = is_programming_error(text) || is_panic(text);
-  std::vector<std::string> words =
-      words_in(text.substr(0, text.find_first_of(needs_message ? "\\" : ":\\")), " :");
-  const auto is_value = [](const std::string& word) {
-    return word.find_first_of("0123456789") != word.npos;
+  return joined(constant_words_of(text, needs_message), {}, " ");
+}
+
+std::string type_of_error(std::string_view text) {
+  const bool is_of_go = is_panic(text) || has_go_runtime_message(error_line_of(text));
+  std::string words = joined(constant_words_of(text, is_of_go), {}, " ");
+  const auto is_separator = [](unsigned char c) {
+    return std::isalnum(c) == 0 && c != '.' && c != '_';
   };
-  if (words.size() > 1) std::erase_if(words, is_value);
-  return joined(words, {}, " ");
+  std::ranges::replace_if(words, is_separator, ' ');
+  const std::vector<std::string> parts = words_in(words, " ");
+  return joined(parts | std::views::take(most_words_in_type), {}, "-");
 }
 
 }  // namespace lockmark::audit

@@ -26,4 +26,8 @@ std::string_view error_line_of(std::string_view text);
 // a programming error, whose type says little, it includes the message.
 std::string kind_of_error(std::string_view text);
 
+// The error's type as one word for an accept file, such as "java.lang.NullPointerException". Go's
+// errors have no type, so their first words take its place.
+std::string type_of_error(std::string_view text);
+
 }  // namespace lockmark::audit
