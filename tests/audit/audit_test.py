@@ -365,6 +365,15 @@ class Outputs(InFolder):
         self.assertIn("class=sequence", known.with_name("audit.html").read_text())
         self.assertTrue(self.audit(*broken, "--accept", str(known))["renew.keeps"]["accepted"])
 
+    def test_an_accepted_error_does_not_hide_another_one(self):
+        case = "release.close.1"
+        broken = [*FLAWED, "--set", "options.defect=indexes_empty_reply", "--case", case]
+        self.audit(*broken)
+        known = max(self.folder.glob("runs/*/accept.txt")).read_text()
+        for word, is_accepted in [("error:IndexError", True), ("error:KeyError", False), ("error", True)]:
+            (self.folder / "known.txt").write_text(known.replace("error:IndexError", word))
+            self.assertEqual(self.audit(*broken, "--accept", "known.txt")[case]["accepted"], is_accepted)
+
     def test_fail_fast_skips_the_cases_after_a_finding(self):
         broken = [*FLAWED, "--set", "options.defect=renew_releases", "--case", "renew.keeps"]
         cases = self.audit(*broken, "--case", "waiter.woken", "--parallel", "1", "--fail-fast")

@@ -19,8 +19,34 @@ bool is_case_pattern(std::string_view word) {
   return word.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-*?[]") == word.npos;
 }
 
+// "error" for both "error" and "error:KeyError".
+std::string_view rule_in(std::string_view word) {
+  return word.substr(0, word.find(':'));
+}
+
 bool is_rule_word(std::string_view word) {
-  return word.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") == word.npos;
+  return !word.ends_with(':') &&
+         rule_in(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz-") == word.npos;
+}
+
+// The broken rules. A rule that errors broke appears once with each of their types.
+std::vector<std::string> words_of(const case_result& c) {
+  std::vector<std::string> words;
+  for (const std::string& rule : c.shown.rules) {
+    const std::size_t before = words.size();
+    for (const auto& [cause, seen] : c.shown.errors) {
+      if (name_of(seen.broken) == rule && !seen.type.empty())
+        words.push_back(fmt::format("{}:{}", rule, seen.type));
+    }
+    if (words.size() == before) words.push_back(rule);
+  }
+  return distinct(words);
+}
+
+// A rule without a type stands for every type.
+bool lists(const accepted_line& line, std::string_view word) {
+  return std::ranges::contains(line.rules, word) ||
+         std::ranges::contains(line.rules, rule_in(word));
 }
 
 bool names_case(const accepted_line& line, const case_result& c) {
@@ -35,16 +61,32 @@ bool names_case(const accepted_line& line, const case_result& c) {
 struct acceptance {
   bool is_named = false;
   bool accepts_any = false;
+  bool accepts_any_type = false;
   std::vector<std::string> unlisted_rules{};
 };
 
+// The errors of one client strike different cases in each audit. So a case that may throw one of
+// them may also throw those that the file lists for other cases.
 acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>& lines) {
-  acceptance found{.unlisted_rules = c.shown.rules};
+  const std::vector<std::string> words = words_of(c);
+  acceptance found{.unlisted_rules = words};
+  const auto is_in_file = [&lines](const std::string& word) {
+    return std::ranges::any_of(lines, [&word](const accepted_line& any) {
+      return std::ranges::contains(any.rules, word);
+    });
+  };
   for (const accepted_line& line : lines) {
     if (!names_case(line, c)) continue;
     found.is_named = true;
     found.accepts_any = found.accepts_any || line.rules.empty();
-    for (const std::string& rule : line.rules) std::erase(found.unlisted_rules, rule);
+    for (const std::string& word : words) {
+      const bool has_type = rule_in(word) != word;
+      const bool has_rule = std::ranges::contains(line.rules, rule_in(word), rule_in);
+      if (lists(line, word) || (has_type && has_rule && is_in_file(word)))
+        std::erase(found.unlisted_rules, word);
+      if (has_type && std::ranges::contains(line.rules, rule_in(word)))
+        found.accepts_any_type = true;
+    }
   }
   return found;
 }
@@ -70,10 +112,10 @@ bool repeats_accepted_case(const case_result& c, const audit_result& r) {
   const auto is_accepted_rule = [&, originals = originals_of(c)](const std::string& rule) {
     return std::ranges::any_of(r.cases, [&](const case_result& known) {
       return known.is_accepted && known.shown.cause == c.shown.cause &&
-             matches_glob(originals, known.id) && std::ranges::count(known.shown.rules, rule) > 0;
+             matches_glob(originals, known.id) && std::ranges::contains(words_of(known), rule);
     });
   };
-  return !c.shown.cause.empty() && std::ranges::all_of(c.shown.rules, is_accepted_rule);
+  return !c.shown.cause.empty() && std::ranges::all_of(words_of(c), is_accepted_rule);
 }
 
 void accept_variants(audit_result& r, const std::vector<accepted_line>& lines) {
@@ -118,7 +160,7 @@ std::vector<accepted_line> read_accepted(std::string_view text, std::string_view
           file, number);
     }
     for (const std::string& word : read.rules) {
-      if (std::ranges::count(rule_names, word) > 0) continue;
+      if (std::ranges::contains(rule_names, rule_in(word))) continue;
       throw usage_error("{}, line {}: '{}' is not a rule; the rules are {}", file, number, word,
                         fmt::join(rule_names, ", "));
     }
@@ -129,12 +171,14 @@ std::vector<accepted_line> read_accepted(std::string_view text, std::string_view
 
 void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
   bool is_inexact = false;
+  bool lacks_types = false;
   for (case_result& c : r.cases) {
     if (c.shown.is != verdict::fail) continue;
     const acceptance found = acceptance_of(c, lines);
     const bool has_rules = !c.shown.rules.empty();
     c.is_accepted = found.accepts_any || (has_rules && found.unlisted_rules.empty());
     is_inexact = is_inexact || (found.accepts_any && has_rules);
+    lacks_types = lacks_types || found.accepts_any_type;
     if (found.is_named && has_rules && !c.is_accepted) {
       r.notes.push_back(fmt::format("{} is not accepted, because the file does not list {} for it",
                                     c.id, joined(found.unlisted_rules)));
@@ -149,6 +193,10 @@ void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
     r.notes.emplace_back(
         "a line without rules in the --accept file accepts any failure of its case, so it can hide "
         "a new bug; to make it exact, replace it with the lines from this audit's accept.txt");
+  } else if (lacks_types) {
+    r.notes.emplace_back(
+        "a rule without an error type in the --accept file accepts any error in its case, so it "
+        "can hide a new bug; to make it exact, use the lines from this audit's accept.txt");
   }
 }
 
@@ -156,9 +204,9 @@ bool is_new_failure(const case_result& c, const std::vector<accepted_line>& line
   const acceptance found = acceptance_of(c, lines);
   if (found.is_named || originals_of(c).empty())
     return !found.accepts_any && !found.unlisted_rules.empty();
-  return std::ranges::any_of(c.shown.rules, [&lines](const std::string& rule) {
+  return std::ranges::any_of(words_of(c), [&lines](const std::string& rule) {
     return std::ranges::none_of(lines, [&rule](const accepted_line& line) {
-      return line.rules.empty() || std::ranges::count(line.rules, rule) > 0;
+      return line.rules.empty() || lists(line, rule);
     });
   });
 }
@@ -170,7 +218,7 @@ std::string accepted_text(const audit_result& r) {
   for (const case_result& c : r.cases) {
     if (c.shown.is != verdict::fail) continue;
     text += c.id;
-    for (const std::string& rule : c.shown.rules) text += " " + rule;
+    for (const std::string& rule : words_of(c)) text += " " + rule;
     // A finding may quote the client, whose text must not start a line.
     std::string comment = c.shown.finding;
     std::ranges::replace_if(comment, [](unsigned char letter) { return letter < ' '; }, ' ');

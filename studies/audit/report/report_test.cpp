@@ -331,12 +331,48 @@ TEST(accepted_findings, are_written_with_their_rules_and_on_one_line) {
               ElementsAre(accepted_line{"release.reset.12", {"harm", "release"}}));
 }
 
+case_result throwing(const char* id, const std::vector<std::string>& types) {
+  case_result c = failure_of(id, "x", 3, 1);
+  c.shown.rules = {"leftover", "error"};
+  c.shown.cause = "leftover: release";
+  for (const std::string& type : types) c.shown.errors[type] = {.times = 1, .type = type};
+  return c;
+}
+
+TEST(accepted_findings, do_not_hide_an_error_of_a_new_type) {
+  const audit_result first{.cases = {throwing("release.lost-reply.1", {"KeyError"}),
+                                     throwing("renew.reset.1", {"SQLException"})}};
+  const auto lines = read_accepted(accepted_text(first) + "wait.reset.1 leftover", "file");
+  EXPECT_THAT(lines[0].rules, ElementsAre("leftover", "error:KeyError"));
+  for (const auto& [later, is_known] :
+       {std::pair{throwing("release.lost-reply.1", {"KeyError"}), true},
+        {throwing("release.lost-reply.1", {"KeyError", "SQLException"}), true},
+        {throwing("release.lost-reply.1", {"KeyError", "TypeError"}), false},
+        {throwing("release.lost-reply.1", {"TypeError"}), false},
+        {throwing("release.close.1", {"KeyError"}), true},
+        {throwing("release.close.1", {"TypeError"}), false},
+        {throwing("wait.reset.1", {"KeyError"}), false}}) {
+    audit_result r{.cases = {later, first.cases[0]}};
+    apply_accepted(r, lines);
+    EXPECT_EQ(r.cases[0].is_accepted, is_known) << accepted_text(r);
+    EXPECT_EQ(is_new_failure(later, lines), !is_known) << accepted_text(r);
+  }
+}
+
+TEST(accepted_findings, without_a_type_accept_any_error_with_a_note) {
+  audit_result r{.cases = {throwing("release.reset.1", {"TypeError"})}};
+  apply_accepted(r, read_accepted("release.reset.1 leftover error", "file"));
+  EXPECT_TRUE(r.cases[0].is_accepted);
+  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("a rule without an error type")));
+}
+
 TEST(accepted_findings, name_the_line_of_an_error) {
   EXPECT_THAT([] { read_accepted("a.b\r\n\r\nFAIL a.c\r\n", "known.txt"); },
               testing::ThrowsMessage<usage_error>(HasSubstr("known.txt, line 3")));
   EXPECT_THAT([] { read_accepted("a.b harm wakeup", "known.txt"); },
               testing::ThrowsMessage<usage_error>(HasSubstr("line 1: 'wakeup' is not a rule")));
-  for (const char* line : {"a.b c.d", "a.N.b", "a.b harm,release", "a.b *"}) {
+  for (const char* line :
+       {"a.b c.d", "a.N.b", "a.b harm,release", "a.b *", "a.b error:", "a.b :X"}) {
     EXPECT_THROW(read_accepted(line, "known.txt"), usage_error) << line;
   }
 }
@@ -354,7 +390,7 @@ TEST(accepted_findings, do_not_depend_on_blanks_comments_or_line_endings) {
           any_of({"", "a.b", "wait.*.1", "x-y.[12]", "a.b.N", "generated.7", "sequence.a-1.b"})};
       text += any_of({"", " ", "\t"}) + line.pattern;
       for (auto rules = line.pattern.empty() ? 0 : random() % 3; rules > 0; --rules) {
-        line.rules.push_back(any_of({"harm", "false-loss"}));
+        line.rules.push_back(any_of({"harm", "false-loss", "error:java.lang.Error"}));
         text += any_of({" ", "\t", "  "}) + line.rules.back();
       }
       if (!line.pattern.empty()) expected.push_back(line);
