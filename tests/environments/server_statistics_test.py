@@ -33,12 +33,13 @@ class Quick(Case):
 
     def measure_during(self, url, action):
         """Calls `action` once the load has started, and then stops the run."""
+        # On a busy machine, the action can stall the server for longer than a run waits by default.
         process = self.start("run", "small.yaml", "--on", url, "--set", "stop.duration=2m",
-                             "--out", "out")
+                             "--set", "give_up_after=2m", "--out", "out")
         self.assertTrue(any("measuring" in line for line in process.stderr))
         action()
         process.send_signal(signal.SIGINT)
-        self.finish(process)
+        self.assertIn("interrupted before the measurement was complete", self.finish(process).text)
         [run] = self.runs("out")
         return run
 
