@@ -68,11 +68,13 @@ inline void report_items(server_counters& to, const std::string& unit, std::uint
 }
 
 // The CPU time of all threads of one node. `nodes`: in the whole cluster, as far as it is known.
+// `error`: the most that the cost and the rounding of two readings add to their difference.
 inline void report_cpu(server_counters& to, const std::string& node, double seconds,
-                       std::uint64_t nodes) {
+                       std::uint64_t nodes, std::chrono::microseconds error = {}) {
   if (seconds <= 0 || !(seconds < 1e12)) return;
   to["report.cpu_us." + node] = static_cast<std::uint64_t>(seconds * 1e6);
   to["report.last.nodes"] = nodes;
+  to["report.last.cpu_error_us"] = static_cast<std::uint64_t>(error.count());
 }
 
 // What the server received from all its clients, in a unit of `traffic`. The difference to what the

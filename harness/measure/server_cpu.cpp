@@ -25,7 +25,7 @@ std::optional<message> obstacle(const cpu_evidence& seen, const server_cpu& cost
   if (seen.others_share > most_of_others)
     return message{"cpu_other_clients", {percent(seen.others_share)}};
   if (seen.has_costly_requests) return message{"cpu_other_requests", {}};
-  if (!is_quiet(seen.idle) && cost.idle_cores > most_of_others * cost.cores)
+  if (!is_quiet(seen.idle, seen.idle_error) && cost.idle_cores > most_of_others * cost.cores)
     return message{"cpu_busy_before", {percent(cost.idle_cores)}};
   if (seen.cycles < fewest_cycles || cost.idle_cores >= most_idle_share * cost.cores)
     return message{"cpu_light_load", {}};
@@ -40,8 +40,9 @@ idle_cores cores_of(const cpu_period& idle) {
   return all;
 }
 
-bool is_quiet(const idle_cores& idle) {
-  return std::ranges::all_of(idle, [](const auto& node) { return node.second <= quiet_cores; });
+bool is_quiet(const idle_cores& idle, double error) {
+  const auto is_below = [error](const auto& node) { return node.second <= quiet_cores + error; };
+  return std::ranges::all_of(idle, is_below);
 }
 
 server_cpu cost_of_cycle(const cpu_evidence& seen) {

@@ -38,6 +38,7 @@ struct cpu_evidence {
   cpu_period load;
   std::uint64_t cycles = 0;
   idle_cores idle{};
+  double idle_error = 0;  // the most that the measurement itself adds to each node's idle cores
   std::uint64_t unread_nodes = 0;
   double others_share = 0;           // of the server's work, as far as its counters show
   bool has_costly_requests = false;  // from other clients, which `others_share` does not weigh
@@ -62,7 +63,7 @@ struct server_cpu {
 
 // REQUIRES: `idle.seconds` is positive.
 idle_cores cores_of(const cpu_period& idle);
-bool is_quiet(const idle_cores& idle);
+bool is_quiet(const idle_cores& idle, double error);
 
 // Leaves `source` and `connections` empty. REQUIRES: the load has a node and a length.
 server_cpu cost_of_cycle(const cpu_evidence& seen);

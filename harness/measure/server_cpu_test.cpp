@@ -46,6 +46,16 @@ TEST(server_cpu, is_unknown_if_other_work_cannot_be_told_apart) {
   EXPECT_FALSE(cost_of_cycle(shared).busiest_ns_per_cycle);
 }
 
+TEST(server_cpu, does_not_take_the_cost_of_its_readings_for_a_busy_server) {
+  cpu_evidence seen = two_nodes();
+  seen.idle = {{"leader", 0.05}, {"follower", 0.04}};
+  EXPECT_EQ(why_no_cost(seen), "cpu_busy_before");
+  seen.idle_error = 0.05;
+  EXPECT_EQ(why_no_cost(seen), "");
+  seen.idle["leader"] = 0.1;
+  EXPECT_EQ(why_no_cost(seen), "cpu_busy_before");
+}
+
 TEST(server_cpu, has_a_main_thread_only_if_that_does_most_of_the_work) {
   const auto cost = [](double cpu_s) {
     return cost_of_cycle({.load = {1, {{"node", cpu_s, 0.9, 0.5}}}, .cycles = 1000});

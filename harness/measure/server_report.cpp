@@ -58,6 +58,7 @@ server_report take_report(server_counters& from) {
     }
   }
   found.bytes = reported(from, "report.bytes");
+  found.cpu_error_s = static_cast<double>(reported(from, "report.last.cpu_error_us")) / 1e6;
   found.nodes = reported(from, "report.last.nodes");
   found.received_bytes = reported(from, received_bytes);
   found.received_commands = reported(from, received_commands);

@@ -19,6 +19,7 @@ struct server_report {
   std::optional<std::uint64_t> free_bytes;  // until the quota is full
   bool is_trimmed = false;
   std::vector<node_cpu> cpu;
+  double cpu_error_s = 0;   // of each node; see report_cpu()
   std::uint64_t nodes = 0;  // including those without a CPU time
   std::uint64_t received_bytes = 0;
   std::uint64_t received_commands = 0;

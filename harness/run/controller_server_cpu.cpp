@@ -14,6 +14,11 @@ constexpr duration longest_idle_period = std::chrono::milliseconds{800};
 // Monitoring, including lockmark's own, reads each node less often than this.
 constexpr double most_readings_per_s = 5;
 
+// A shorter period has a larger error, so it must show a quiet server without any allowance.
+double error_in_longest_period(const server_report& reading) {
+  return reading.cpu_error_s / to_seconds(longest_idle_period);
+}
+
 bool has_costly_requests(const result& r) {
   const server_report& did = r.server_did;
   const double node_s = std::max(1.0, r.server_counted_s) * static_cast<double>(did.cpu.size());
@@ -56,7 +61,9 @@ task<cpu_period> run_controller::watch_idle_servers(duration length) {
 
 task<void> run_controller::measure_idle_cpu(server_counters at_rest) {
   idle_cores* const known = setup_.server_cpu.idle;
-  const bool has_source = !setup_.server_cpu.processes.empty() || !take_report(at_rest).cpu.empty();
+  const server_report reading =
+      setup_.server_cpu.processes.empty() ? take_report(at_rest) : server_report{};
+  const bool has_source = !setup_.server_cpu.processes.empty() || !reading.cpu.empty();
   if (known == nullptr || !has_source || !job_.faults.empty()) co_return;
   idle_cores_ = *known;
   for (duration length = first_idle_period;
@@ -64,7 +71,8 @@ task<void> run_controller::measure_idle_cpu(server_counters at_rest) {
     const cpu_period idle = co_await watch_idle_servers(length);
     if (idle.nodes.empty()) co_return;
     idle_cores_ = cores_of(idle);
-    if (is_quiet(idle_cores_)) *known = idle_cores_;
+    const double error = length == longest_idle_period ? error_in_longest_period(reading) : 0;
+    if (is_quiet(idle_cores_, error)) *known = idle_cores_;
   }
 }
 
@@ -76,6 +84,7 @@ server_cpu run_controller::find_server_cpu(const result& r) const {
     const server_report& did = r.server_did;
     seen = {.load = {r.server_counted_s, did.cpu},
             .cycles = r.grants_in_all,
+            .idle_error = error_in_longest_period(did),
             .unread_nodes = did.nodes - std::min<std::uint64_t>(did.nodes, did.cpu.size())};
   }
   if (!job_.faults.empty()) return {.why_unknown = {{"cpu_faults", {}}}};

@@ -73,7 +73,7 @@ class Quick(Measured):
         with Servers("etcd-3") as servers:
             run, _ = self.measure(servers.url)
             alone, text = self.measure(f"etcd://127.0.0.1:{servers.port}")
-        self.assertEqual(run["server_cpu"]["nodes"], 3)
+        self.assertEqual((run["server_cpu"]["nodes"], run["server_cpu"]["unknown"]), (3, None), run["server_cpu"])
         self.assertTrue(1 < run["server_cpu_ns_per_cycle"] / run["server_cpu"]["busiest_node_ns_per_cycle"] <= 3)
         self.assertIsNone(alone["server_cpu_ns_per_cycle"])
         self.assertIn("reads only 1 of the cluster's 3 nodes", text)

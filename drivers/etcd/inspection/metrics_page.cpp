@@ -18,6 +18,10 @@
 namespace lockmark::etcd {
 namespace {
 
+// A member needs up to 20 ms to render the page on a slow core. It rounds its user time and its
+// system time to 10 ms each.
+constexpr std::chrono::milliseconds cpu_reading_error{40};
+
 // Takes a line off the front of `rest`, without its end.
 std::string_view next_line(std::string_view& rest) {
   const auto end = std::min(rest.find('\n'), rest.size());
@@ -139,7 +143,7 @@ void report_process(std::string_view page, server_counters& to) {
     if (line.starts_with("etcd_network_active_peers{") && line.ends_with(" 1")) ++nodes;
   }
   report_cpu(to, fmt::format("member {}", member_id(page)),
-             gauge_in(page, "process_cpu_seconds_total").value_or(0), nodes);
+             gauge_in(page, "process_cpu_seconds_total").value_or(0), nodes, cpu_reading_error);
   const server_counters calls = counters_in(page);
   for (const char* method : {"cmd.Hash", "cmd.HashKV", "cmd.Snapshot", "cmd.Defragment"}) {
     if (const auto made = calls.find(method); made != calls.end())
