@@ -115,6 +115,7 @@ class Errors(NodeCase):
             """acquire(call) {
               if (call.key === "a") return true;
               if (call.key === "own") throw new (class LeaseError extends RangeError {})("down");
+              if (call.key === "plain") throw new (class StateError extends Error {})("bad");
               if (call.key === "group") throw new AggregateError([1, new RangeError("r")], "all");
               const fetched = new TypeError("fetch failed", { cause: new Error("reset") });
               const cause = call.key === "fetch" ? fetched : new TypeError("t");
@@ -123,9 +124,9 @@ class Errors(NodeCase):
         )
         lock.call("acquire", "a")
         self.assertEqual(
-            [lock.call("acquire", key)["error"] for key in ("own", "group", "fetch", "wrapped")],
+            [lock.call("acquire", key)["error"] for key in ("own", "group", "fetch", "wrapped", "plain")],
             ["LeaseError: down", "RangeError: r (wrapped in AggregateError)", "Error: failed",
-             "TypeError: t (wrapped in Error)"],
+             "TypeError: t (wrapped in Error)", "StateError: bad"],
         )
 
     def test_trace_is_sent_once_and_redacted(self):

@@ -76,8 +76,9 @@ function descriptionOf(error) {
   const type = error?.constructor?.name;
   if (defect) return `${messageOf(defect)} (wrapped in ${type})`;
   // A subclass inherits the name of the built-in type.
-  const base = DEFECTS.find((kind) => error instanceof kind && error.name === kind.name);
-  return base && type && !error.code ? `${type}: ${error.message}` : messageOf(error);
+  const base = [...DEFECTS, Error].find((its) => error instanceof its && error.name === its.name);
+  const isSubclass = base && type && type !== base.name && !error.code;
+  return isSubclass ? `${type}: ${error.message}` : messageOf(error);
 }
 
 /**
