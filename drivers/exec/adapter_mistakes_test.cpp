@@ -37,6 +37,12 @@ TEST(adapter_output, loses_only_its_middle) {
   EXPECT_THAT(appended_output(sentence + "\nnext line"), HasSubstr(sentence));
 }
 
+TEST(adapter_output, keeps_a_thrown_error_readable_in_any_script) {
+  EXPECT_EQ(thrown_error_line("FehlerÜ: 锁\n\x1b"), "FehlerÜ: 锁\\x0a\\x1b");
+  EXPECT_EQ(thrown_error_line(std::string(199, 'x') + "锁"),
+            std::string(199, 'x') + "... (202 bytes)");
+}
+
 TEST(early_exceptions, are_hopeless_only_if_no_call_can_still_return) {
   const time_point start{1s};
   early_exceptions calls;

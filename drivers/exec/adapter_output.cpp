@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t lines_at_each_end = 15;
 // Maven explains a missing artifact in one sentence of up to about 1,000 characters.
 constexpr std::size_t longest_output_line = 2000;
+constexpr std::size_t longest_thrown_error = 200;
 
 // The position of the first byte of the character at this position.
 std::size_t character_at(std::string_view text, std::size_t at) {
@@ -50,6 +51,16 @@ std::string appended_output(std::string_view text) {
     shown += "\n  " + printable_line(lines[i]);
   }
   return shown;
+}
+
+std::string thrown_error_line(std::string_view text) {
+  const bool is_long = text.size() > longest_thrown_error;
+  std::string line;
+  for (const char c : is_long ? text.substr(0, character_at(text, longest_thrown_error)) : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    line += byte < ' ' || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, c);
+  }
+  return is_long ? fmt::format("{}... ({} bytes)", line, text.size()) : line;
 }
 
 }  // namespace lockmark::exec

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "drivers/exec/adapter_output.hpp"
+
 namespace lockmark::exec {
 
 void call_failures::started(operation op, std::uint32_t client) {
@@ -17,7 +19,7 @@ std::string call_failures::ended(operation op, std::uint32_t client, const outco
     calls.returned();
   }
   const bool is_error = ending.in_doubt() || ending.refused(refusal::unavailable);
-  return is_error && !thrown.error.empty() ? quoted_line(link_.without_secrets(thrown.error)) : "";
+  return is_error ? thrown_error_line(link_.without_secrets(thrown.error)) : "";
 }
 
 void call_failures::check(time_point now) {
