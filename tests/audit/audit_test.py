@@ -370,8 +370,9 @@ class Outputs(InFolder):
         broken = [*FLAWED, "--set", "options.defect=indexes_empty_reply", "--case", case]
         self.audit(*broken)
         known = max(self.folder.glob("runs/*/accept.txt")).read_text()
-        for word, is_accepted in [("error:IndexError", True), ("error:KeyError", False), ("error", True)]:
-            (self.folder / "known.txt").write_text(known.replace("error:IndexError", word))
+        thrown = "error:IndexError-string-index-out-of-range"
+        for word, is_accepted in [(thrown, True), ("error:IndexError-list-*", False), ("error", True)]:
+            (self.folder / "known.txt").write_text(known.replace(thrown, word))
             self.assertEqual(self.audit(*broken, "--accept", "known.txt")[case]["accepted"], is_accepted)
 
     def test_fail_fast_skips_the_cases_after_a_finding(self):

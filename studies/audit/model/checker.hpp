@@ -70,7 +70,7 @@ struct error_count {
   std::string finding{};  // about its first occurrence
   std::uint64_t times = 0;
   rule broken = rule::error;
-  std::string type{};  // see type_of_error
+  std::string kind{};  // see kind_of_error
 };
 using errors_by_cause = std::map<std::string, error_count>;
 

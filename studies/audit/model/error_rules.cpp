@@ -129,7 +129,7 @@ violation programming_error(const call_record& c) {
 void add_error(const evidence& e, violation v, std::string_view text, judgement& found) {
   error_count& seen = found.errors[cause_of(e.h, v)];
   if (seen.times++ > 0) return;
-  seen = {v.finding, 1, v.broken, type_of_error(text)};
+  seen = {v.finding, 1, v.broken, kind_of_error(text)};
   found.violations.push_back(std::move(v));
 }
 

@@ -1,6 +1,8 @@
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <random>
 
 #include "studies/audit/model/exceptions.hpp"
@@ -112,7 +114,7 @@ TEST(model_errors, of_a_transaction_conflict_need_an_error_reply_during_the_call
   }
   EXPECT_EQ(s.verdict(), "error: acquire throws without any fault: " + deadlock);
   EXPECT_FALSE(s.judge().ends_case());
-  EXPECT_EQ(s.judge().errors.at("error: acquire throws java.sql.SQLException").times, 3U);
+  EXPECT_EQ(s.judge().errors.at("error: acquire throws " + kind_of_error(deadlock)).times, 3U);
 }
 
 TEST(model_errors, are_not_explained_by_an_error_reply_that_the_client_has_recovered_from) {
@@ -147,34 +149,46 @@ TEST(model_errors, that_end_the_process_are_findings_even_if_the_lock_may_be_los
     EXPECT_THAT(verdict_after(output), testing::Not(StartsWith("recovery")));
 }
 
-TEST(error_kinds, ignore_values_but_tell_programming_errors_apart) {
+TEST(error_kinds, ignore_values_but_tell_errors_apart_whatever_their_prefix) {
   std::minstd_rand random(1);
-  for (int n = 0; n < 100; ++n) {
-    const std::string index = std::to_string(random());
-    EXPECT_EQ(kind_of_error("panic: runtime error: index out of range [" + index + "]"),
-              "panic runtime error index out of range");
-    EXPECT_EQ(kind_of_error("LockError: owner x" + index + " is gone"), "LockError");
+  const std::array prefixes{"",
+                            "mylock: ",
+                            "Error: ",
+                            "LockError: ",
+                            "锁",
+                            "lockmark:a1:k7: ",
+                            "recovered from panic in lock call: runtime error: "};
+  const std::array messages{"lock {} is busy", "state of {} is corrupt",
+                            "锁{}已被占用",    "锁{}已损坏",
+                            "FehlerÜ: {}",     "FehlerÖ: {}"};
+  for (int n = 0; n < 1000; ++n) {
+    const std::string prefix = prefixes.at(random() % prefixes.size());
+    const auto kind = [&](std::size_t which) {
+      return kind_of_error(prefix + fmt::format(fmt::runtime(messages.at(which)), random()));
+    };
+    const std::size_t one = random() % messages.size(), other = random() % messages.size();
+    EXPECT_EQ(kind(one) == kind(other), one == other) << kind(one) << " " << kind(other);
   }
-  EXPECT_NE(kind_of_error("TypeError: a is null"), kind_of_error("TypeError: b is no function"));
 }
 
 TEST(error_kinds, ignore_a_quoted_value_but_not_a_quoted_name) {
   EXPECT_EQ(kind_of_error("KeyError: 'orders'"), kind_of_error("KeyError: b'users'"));
   EXPECT_EQ(kind_of_error("java.lang.NumberFormatException: For input string: \"a b\""),
-            "java.lang.NumberFormatException For input string");
+            "java.lang.NumberFormatException-For-input-string");
   EXPECT_NE(kind_of_error("AttributeError: 'NoneType' object has no attribute 'send'"),
             kind_of_error("AttributeError: 'NoneType' object has no attribute 'close'"));
 }
 
-TEST(error_types, are_one_word_in_each_language) {
-  for (const auto& [text, type] :
+TEST(error_kinds, are_one_word_in_each_language) {
+  for (const auto& [text, kind] :
        {std::pair{"KeyError: 'k7'", "KeyError"},
         {"java.lang.NullPointerException\\x0aat a.B", "java.lang.NullPointerException"},
-        {"RangeError [ERR_OUT_OF_RANGE]: The value is 7", "RangeError-ERR_OUT_OF_RANGE"},
-        {"panic: runtime error: index out of range [3] with length 0",
-         "panic-runtime-error-index-out-of-range"},
-        {"lock k7 is #taken, try again: EOF", "lock-is-taken-try-again"}}) {
-    EXPECT_EQ(type_of_error(text), type);
+        {"RangeError [ERR_RANGE]: The value is 7", "RangeError-ERR_RANGE-The-value-is"},
+        {"panic: index out of range [3]", "panic-index-out-of-range"},
+        {"lock k7 is #taken, try *again*: EOF", "lock-is-taken-try-again-EOF"},
+        {"Error: a long mess... (312 bytes)", "Error-a-long"},
+        {"503", "unnamed"}}) {
+    EXPECT_EQ(kind_of_error(text), kind);
   }
 }
 

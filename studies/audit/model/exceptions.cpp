@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <ranges>
 #include <vector>
 
 #include "harness/base/lists.hpp"
@@ -57,9 +56,6 @@ constexpr auto conflict_messages = std::to_array<std::string_view>({
     "deadlock found", "deadlock detected", "could not serialize", "serialization failure"});
 // clang-format on
 
-// Enough for "panic: runtime error: index out of range".
-constexpr std::ptrdiff_t most_words_in_type = 7;
-
 bool has_go_runtime_message(std::string_view line) {
   return std::ranges::any_of(go_runtime_messages,
                              [line](std::string_view words) { return line.contains(words); });
@@ -76,15 +72,11 @@ std::string_view without_quoted_value(std::string_view line) {
   return before.ends_with(": ") ? before : line;
 }
 
-// The words of the first line that are the same in each occurrence. A number is taken for a value.
-std::vector<std::string> constant_words_of(std::string_view text, bool with_message) {
-  const std::string_view line = text.substr(0, text.find_first_of(with_message ? "\\" : ":\\"));
-  std::vector<std::string> words = words_in(without_quoted_value(line), " :");
-  const auto is_value = [](const std::string& word) {
-    return word.find_first_of("0123456789") != word.npos;
-  };
-  if (words.size() > 1) std::erase_if(words, is_value);
-  return words;
+// A long error ends with "... (N bytes)" in the middle of a word.
+std::string_view without_cut_word(std::string_view line) {
+  if (!line.ends_with(" bytes)")) return line;
+  const std::size_t cut = line.rfind("... (");
+  return cut == line.npos ? line : line.substr(0, std::min(cut, line.rfind(' ', cut)));
 }
 
 }  // namespace
@@ -125,20 +117,22 @@ std::string_view error_line_of(std::string_view text) {
   return text.substr(0, text.find("\\x0a"));
 }
 
+// A word with a digit is taken for a value, such as a key or an id. Text in other scripts is always
+// kept, because it may have no spaces between its words.
 std::string kind_of_error(std::string_view text) {
-  const bool needs_message = is_programming_error(text) || is_panic(text);
-  return joined(constant_words_of(text, needs_message), {}, " ");
-}
-
-std::string type_of_error(std::string_view text) {
-  const bool is_of_go = is_panic(text) || has_go_runtime_message(error_line_of(text));
-  std::string words = joined(constant_words_of(text, is_of_go), {}, " ");
-  const auto is_separator = [](unsigned char c) {
-    return std::isalnum(c) == 0 && c != '.' && c != '_';
-  };
-  std::ranges::replace_if(words, is_separator, ' ');
-  const std::vector<std::string> parts = words_in(words, " ");
-  return joined(parts | std::views::take(most_words_in_type), {}, "-");
+  const std::string_view line = without_quoted_value(without_cut_word(error_line_of(text)));
+  std::string constant;
+  for (const std::string& word : words_in(line, " ")) {
+    const bool is_value = word.find_first_of("0123456789") != word.npos;
+    for (const char c : word) {
+      const auto byte = static_cast<unsigned char>(c);
+      const bool is_in_name = std::isalpha(byte) != 0 || c == '.' || c == '_';
+      constant += byte >= 0x80 || (is_in_name && !is_value) ? c : ' ';
+    }
+    constant += ' ';
+  }
+  const std::string kind = joined(words_in(constant, " "), {}, "-");
+  return kind.empty() ? "unnamed" : kind;
 }
 
 }  // namespace lockmark::audit

@@ -22,12 +22,8 @@ std::string_view uncaught_error_in(std::string_view output);
 // The text up to its first line break, which arrives escaped.
 std::string_view error_line_of(std::string_view text);
 
-// Equal for occurrences of the same error: its type or first words, without the values in it. For
-// a programming error, whose type says little, it includes the message.
+// Equal for occurrences of the same error: its type and message without the values in it. It is one
+// word, such as "LockError-the-lock-is-busy", because accept files list it.
 std::string kind_of_error(std::string_view text);
-
-// The error's type as one word for an accept file, such as "java.lang.NullPointerException". Go's
-// errors have no type, so their first words take its place.
-std::string type_of_error(std::string_view text);
 
 }  // namespace lockmark::audit

@@ -29,24 +29,27 @@ bool is_rule_word(std::string_view word) {
          rule_in(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz-") == word.npos;
 }
 
-// The broken rules. A rule that errors broke appears once with each of their types.
+// The broken rules. A rule that errors broke appears once with each of their kinds.
 std::vector<std::string> words_of(const case_result& c) {
   std::vector<std::string> words;
   for (const std::string& rule : c.shown.rules) {
     const std::size_t before = words.size();
     for (const auto& [cause, seen] : c.shown.errors) {
-      if (name_of(seen.broken) == rule && !seen.type.empty())
-        words.push_back(fmt::format("{}:{}", rule, seen.type));
+      if (name_of(seen.broken) == rule) words.push_back(fmt::format("{}:{}", rule, seen.kind));
     }
     if (words.size() == before) words.push_back(rule);
   }
   return distinct(words);
 }
 
-// A rule without a type stands for every type.
+// A word of the file can be a glob pattern, for an error whose message varies.
+bool names(const accepted_line& line, std::string_view word) {
+  return matches_any(line.rules, word);
+}
+
+// A rule alone stands for every error.
 bool lists(const accepted_line& line, std::string_view word) {
-  return std::ranges::contains(line.rules, word) ||
-         std::ranges::contains(line.rules, rule_in(word));
+  return names(line, word) || names(line, rule_in(word));
 }
 
 bool names_case(const accepted_line& line, const case_result& c) {
@@ -61,7 +64,7 @@ bool names_case(const accepted_line& line, const case_result& c) {
 struct acceptance {
   bool is_named = false;
   bool accepts_any = false;
-  bool accepts_any_type = false;
+  bool accepts_any_error = false;
   std::vector<std::string> unlisted_rules{};
 };
 
@@ -71,21 +74,18 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
   const std::vector<std::string> words = words_of(c);
   acceptance found{.unlisted_rules = words};
   const auto is_in_file = [&lines](const std::string& word) {
-    return std::ranges::any_of(lines, [&word](const accepted_line& any) {
-      return std::ranges::contains(any.rules, word);
-    });
+    return std::ranges::any_of(lines, [&word](const auto& any) { return names(any, word); });
   };
   for (const accepted_line& line : lines) {
     if (!names_case(line, c)) continue;
     found.is_named = true;
     found.accepts_any = found.accepts_any || line.rules.empty();
     for (const std::string& word : words) {
-      const bool has_type = rule_in(word) != word;
+      const bool names_error = rule_in(word) != word;
       const bool has_rule = std::ranges::contains(line.rules, rule_in(word), rule_in);
-      if (lists(line, word) || (has_type && has_rule && is_in_file(word)))
+      if (lists(line, word) || (names_error && has_rule && is_in_file(word)))
         std::erase(found.unlisted_rules, word);
-      if (has_type && std::ranges::contains(line.rules, rule_in(word)))
-        found.accepts_any_type = true;
+      if (names_error && names(line, rule_in(word))) found.accepts_any_error = true;
     }
   }
   return found;
@@ -133,6 +133,10 @@ void accept_variants(audit_result& r, const std::vector<accepted_line>& lines) {
 bool is_obsolete(const accepted_line& line, const audit_result& r) {
   bool has_run = false;
   for (const case_result& c : r.cases) {
+    // An error that still occurs may strike this line's case in the next audit.
+    for (const std::string& word : words_of(c)) {
+      if (rule_in(word) != word && names(line, word)) return false;
+    }
     if (c.shown.is == verdict::skip || !names_case(line, c)) continue;
     if (c.shown.is != verdict::pass && c.shown.is != verdict::limit) return false;
     has_run = true;
@@ -171,14 +175,14 @@ std::vector<accepted_line> read_accepted(std::string_view text, std::string_view
 
 void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
   bool is_inexact = false;
-  bool lacks_types = false;
+  bool hides_errors = false;
   for (case_result& c : r.cases) {
     if (c.shown.is != verdict::fail) continue;
     const acceptance found = acceptance_of(c, lines);
     const bool has_rules = !c.shown.rules.empty();
     c.is_accepted = found.accepts_any || (has_rules && found.unlisted_rules.empty());
     is_inexact = is_inexact || (found.accepts_any && has_rules);
-    lacks_types = lacks_types || found.accepts_any_type;
+    hides_errors = hides_errors || found.accepts_any_error;
     if (found.is_named && has_rules && !c.is_accepted) {
       r.notes.push_back(fmt::format("{} is not accepted, because the file does not list {} for it",
                                     c.id, joined(found.unlisted_rules)));
@@ -193,9 +197,9 @@ void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
     r.notes.emplace_back(
         "a line without rules in the --accept file accepts any failure of its case, so it can hide "
         "a new bug; to make it exact, replace it with the lines from this audit's accept.txt");
-  } else if (lacks_types) {
+  } else if (hides_errors) {
     r.notes.emplace_back(
-        "a rule without an error type in the --accept file accepts any error in its case, so it "
+        "a rule that names no error in the --accept file accepts any error in its case, so it "
         "can hide a new bug; to make it exact, use the lines from this audit's accept.txt");
   }
 }

@@ -1,5 +1,5 @@
 // The file of accepted findings. A line has a case id or glob pattern, then the rules that the case
-// may break, then an optional # comment. A rule can have an error's type, as in "error:KeyError".
+// may break, then an optional # comment. A rule can name an error, as in "error:KeyError".
 #pragma once
 
 #include <string>

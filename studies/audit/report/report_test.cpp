@@ -331,15 +331,15 @@ TEST(accepted_findings, are_written_with_their_rules_and_on_one_line) {
               ElementsAre(accepted_line{"release.reset.12", {"harm", "release"}}));
 }
 
-case_result throwing(const char* id, const std::vector<std::string>& types) {
+case_result throwing(const char* id, const std::vector<std::string>& kinds) {
   case_result c = failure_of(id, "x", 3, 1);
   c.shown.rules = {"leftover", "error"};
   c.shown.cause = "leftover: release";
-  for (const std::string& type : types) c.shown.errors[type] = {.times = 1, .type = type};
+  for (const std::string& kind : kinds) c.shown.errors[kind] = {.times = 1, .kind = kind};
   return c;
 }
 
-TEST(accepted_findings, do_not_hide_an_error_of_a_new_type) {
+TEST(accepted_findings, do_not_hide_a_new_error) {
   const audit_result first{.cases = {throwing("release.lost-reply.1", {"KeyError"}),
                                      throwing("renew.reset.1", {"SQLException"})}};
   const auto lines = read_accepted(accepted_text(first) + "wait.reset.1 leftover", "file");
@@ -359,11 +359,29 @@ TEST(accepted_findings, do_not_hide_an_error_of_a_new_type) {
   }
 }
 
-TEST(accepted_findings, without_a_type_accept_any_error_with_a_note) {
+TEST(accepted_findings, that_name_no_error_accept_any_error_with_a_note) {
   audit_result r{.cases = {throwing("release.reset.1", {"TypeError"})}};
   apply_accepted(r, read_accepted("release.reset.1 leftover error", "file"));
   EXPECT_TRUE(r.cases[0].is_accepted);
-  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("a rule without an error type")));
+  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("a rule that names no error")));
+}
+
+TEST(accepted_findings, match_an_error_with_a_pattern) {
+  audit_result r{.cases = {throwing("renew.extends", {"owner-xyz-holds-it"}),
+                           throwing("renew.keeps", {"state-is-corrupt"})}};
+  apply_accepted(r, read_accepted("renew.* leftover error:owner-*-holds-it", "file"));
+  EXPECT_TRUE(r.cases[0].is_accepted);
+  EXPECT_FALSE(r.cases[1].is_accepted);
+}
+
+TEST(accepted_findings, are_needed_while_their_error_strikes_other_cases) {
+  const auto notes_after = [](const std::string& kind) {
+    audit_result r{.cases = {{.id = "generated.2"}, throwing("generated.3", {kind})}};
+    apply_accepted(r, read_accepted("generated.2 error:KeyError", "file"));
+    return r.notes;
+  };
+  EXPECT_THAT(notes_after("KeyError"), testing::IsEmpty());
+  EXPECT_THAT(notes_after("TypeError"), ElementsAre(HasSubstr("generated.2 no longer fails")));
 }
 
 TEST(accepted_findings, name_the_line_of_an_error) {
