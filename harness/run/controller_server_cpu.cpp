@@ -1,6 +1,7 @@
 // The part of a run_controller that gathers the evidence for server_cpu.hpp.
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "harness/run/controller.hpp"
 
 namespace lockmark::run {
@@ -13,16 +14,37 @@ constexpr duration longest_idle_period = std::chrono::milliseconds{800};
 
 // Monitoring, including lockmark's own, reads each node less often than this.
 constexpr double most_readings_per_s = 5;
+// Upper bounds of lockmark's own requests that are neither counted nor discounted: the surveys
+// after an election, the renewals of the run's marker, and the housekeeping beside a heavy load.
+constexpr double uncounted_per_node = 8;
+constexpr double uncounted_per_s = 0.5;
+constexpr double uncounted_share = 0.001;
 
 // A shorter period has a larger error, so it must show a quiet server without any allowance.
 double error_in_longest_period(const server_report& reading) {
   return reading.cpu_error_s / to_seconds(longest_idle_period);
 }
 
+// How many requests other clients have sent at least, if the server counts them. An external
+// client's traffic is unknown.
+std::uint64_t requests_of_others(const result& r) {
+  if (r.client || r.sent.commands == 0) return 0;
+  // Only the second count is without the housekeeper's requests.
+  const std::uint64_t all =
+      std::min(r.server_did.received_commands, found_in(r.server, "commands"));
+  const double uncounted = (uncounted_per_node * static_cast<double>(r.server_did.cpu.size())) +
+                           (uncounted_per_s * r.server_counted_s) +
+                           (uncounted_share * static_cast<double>(r.sent.commands));
+  const std::uint64_t own = r.sent.commands + static_cast<std::uint64_t>(uncounted);
+  return all - std::min(all, own);
+}
+
+// A count does not show what requests cost, and one read can scan all keys. The housekeeper's
+// requests are discounted only in a complete run.
 bool has_costly_requests(const result& r) {
   const server_report& did = r.server_did;
   const double node_s = std::max(1.0, r.server_counted_s) * static_cast<double>(did.cpu.size());
-  return did.maintenance_requests > 0 ||
+  return did.maintenance_requests > 0 || (r.how == ending::complete && requests_of_others(r) > 0) ||
          static_cast<double>(did.statistics_requests) > most_readings_per_s * node_s;
 }
 
@@ -38,7 +60,7 @@ double share_of_other_clients(const result& r, double cpu_s) {
       others_s = std::max(others_s, static_cast<double>(work.total_us) / 1e6);
   }
   return std::max({beyond(r.sent.bytes_out, r.server_did.received_bytes),
-                   beyond(r.sent.commands, r.server_did.received_commands),
+                   beyond(r.sent.commands, r.sent.commands + requests_of_others(r)),
                    cpu_s > 0 ? std::min(1.0, others_s / cpu_s) : 0});
 }
 

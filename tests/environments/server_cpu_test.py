@@ -1,5 +1,6 @@
 """The server's CPU time per cycle agrees with /proc, or is left empty with the reason."""
 import os
+import signal
 import socket
 import threading
 import urllib.request
@@ -118,6 +119,25 @@ class Quick(Measured):
                         reply.read()
                 self.finish(process)
         self.assertEqual([run["server_cpu"]["unknown"]["id"] for run in self.runs("out")], 2 * ["cpu_other_requests"])
+
+    def test_a_few_reads_of_another_client_are_not_taken_for_the_cost(self):
+        every_key = b'{"key": "AA==", "range_end": "AA=="}'
+        with Servers("etcd") as servers:
+            process = self.start("run", *LOAD, "--set", "stop.duration=3s", "--set", "stop.samples=1000",
+                                 "--on", servers.url, "--out", "out")
+            self.assertTrue(any("measuring" in line for line in process.stderr))
+            # The stopped run cannot end before the reads have.
+            process.send_signal(signal.SIGSTOP)
+            for _ in range(40):
+                urllib.request.urlopen(f"http://127.0.0.1:{servers.port}/v3/kv/range", every_key).close()
+            process.send_signal(signal.SIGCONT)
+            self.finish(process)
+        self.assertEqual(self.runs("out")[0]["server_cpu"]["unknown"]["id"], "cpu_other_requests")
+
+    def test_its_own_requests_are_not_taken_for_those_of_other_clients(self):
+        with Servers("etcd-3") as servers:
+            done = self.call("run", "long_hold_renewed", "--duration", "3s", "--on", servers.url, "--out", "out")
+        self.assertEqual(self.runs("out")[0]["server_cpu"]["unknown"]["id"], "cpu_light_load", done.text)
 
 
 class Extended(Measured):
