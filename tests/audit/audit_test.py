@@ -153,6 +153,17 @@ class BrokenClients(InFolder):
                     text = " ".join(self.lockmark("report", "--format", form, folder).stdout.split())
                     self.assertRegex(text, error + r".*; thrown (once|\d+ times) in \d+ case")
 
+    def test_a_deadlock_near_the_timeout_is_not_taken_for_a_late_reply(self):
+        cases = self.audit(*FLAWED, "--set", "options.defect=late_deadlock", "--case", "exclusion.stress")
+        self.assertEqual(cases["exclusion.stress"]["result"], "FAIL")
+        self.assertIn("Deadlock found", cases["exclusion.stress"]["finding"])
+
+    def test_a_deadlock_during_the_calibration_prevents_a_pass(self):
+        done = self.lockmark("audit", "--on", "local:redis", *FLAWED, "--format", "json",
+                             "--set", "options.defect=zero_deadlocks", "--case", "exclusion.two-processes")
+        self.assertEqual(done.returncode, 3, done.stdout)
+        self.assertRegex(done.stdout, "outside the cases, acquire throws .* Deadlock found")
+
 
 class CorrectClients(InFolder):
     def test_a_correct_lease_has_only_limits(self):

@@ -153,6 +153,11 @@ class FlawedLock(lockmark.Adapter):
             call.wait = 3600
         if 0 < call.wait < 0.005 and self.defect == "short_wait_throws":
             raise ValueError("sleep length must be non-negative")
+        if self.defect == "late_deadlock" and self.calls[call.name] == 5:
+            time.sleep(call.wait * 0.95)
+            raise RuntimeError("Deadlock found when trying to get lock")
+        if call.wait == 0 and self.defect == "zero_deadlocks":
+            raise RuntimeError("Deadlock found when trying to get lock")
         if self.defect == "passes_on_deadlock" and self.calls[call.name] == 2:
             raise RuntimeError("Deadlock found when trying to get lock; try restarting transaction")
         if self.stale.get(call.name) == self.calls[call.name]:

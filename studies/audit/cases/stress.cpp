@@ -59,6 +59,7 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   if (s.about().is_external) {
     std::erase_if(made.calls, [](const call_record& c) {
       return c.what == operation::acquire && c.failed() && !is_programming_error(c.error) &&
+             !is_transaction_conflict(c.error) &&
              (c.error.empty() || c.ended - c.began >= c.wait * 9 / 10);
     });
   }

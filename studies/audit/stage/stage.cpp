@@ -93,6 +93,7 @@ task<attempt> stage::play(script the_case) {
     bug = std::current_exception();
   }
   add_verdict(result);
+  if (case_id_.empty()) keep_stray_errors();  // no report shows a calibration
   result.events = notes_->log.events();
   if (judges_progress_) result.patterns = patterns_in(notes_->events);
   const bool went_wrong = result.is == verdict::fail || result.is == verdict::inconclusive;
