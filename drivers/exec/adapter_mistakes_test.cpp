@@ -41,6 +41,8 @@ TEST(adapter_output, keeps_a_thrown_error_readable_in_any_script) {
   EXPECT_EQ(thrown_error_line("FehlerÜ: 锁\n\x1b"), "FehlerÜ: 锁\\x0a\\x1b");
   EXPECT_EQ(thrown_error_line(std::string(199, 'x') + "锁"),
             std::string(199, 'x') + "... (202 bytes)");
+  EXPECT_THAT(thrown_error_line(std::string(190, 'x') + " one transaction"),
+              testing::EndsWith("x one... (206 bytes)"));
 }
 
 TEST(early_exceptions, are_hopeless_only_if_no_call_can_still_return) {

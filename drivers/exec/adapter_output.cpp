@@ -54,13 +54,19 @@ std::string appended_output(std::string_view text) {
 }
 
 std::string thrown_error_line(std::string_view text) {
-  const bool is_long = text.size() > longest_thrown_error;
+  std::size_t end = text.size();
+  if (end > longest_thrown_error) {
+    // A cut between words depends less on the length of the values before it.
+    const std::size_t space = text.rfind(' ', longest_thrown_error);
+    const bool is_near = space != text.npos && space > longest_thrown_error / 2;
+    end = is_near ? space : character_at(text, longest_thrown_error);
+  }
   std::string line;
-  for (const char c : is_long ? text.substr(0, character_at(text, longest_thrown_error)) : text) {
+  for (const char c : text.substr(0, end)) {
     const auto byte = static_cast<unsigned char>(c);
     line += byte < ' ' || byte == 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, c);
   }
-  return is_long ? fmt::format("{}... ({} bytes)", line, text.size()) : line;
+  return end < text.size() ? fmt::format("{}... ({} bytes)", line, text.size()) : line;
 }
 
 }  // namespace lockmark::exec

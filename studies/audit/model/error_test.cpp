@@ -186,7 +186,6 @@ TEST(error_kinds, are_one_word_in_each_language) {
         {"RangeError [ERR_RANGE]: The value is 7", "RangeError-ERR_RANGE-The-value-is"},
         {"panic: index out of range [3]", "panic-index-out-of-range"},
         {"lock k7 is #taken, try *again*: EOF", "lock-is-taken-try-again-EOF"},
-        {"Error: a long mess... (312 bytes)", "Error-a-long"},
         {"503", "unnamed"}}) {
     EXPECT_EQ(kind_of_error(text), kind);
   }

@@ -72,13 +72,6 @@ std::string_view without_quoted_value(std::string_view line) {
   return before.ends_with(": ") ? before : line;
 }
 
-// A long error ends with "... (N bytes)" in the middle of a word.
-std::string_view without_cut_word(std::string_view line) {
-  if (!line.ends_with(" bytes)")) return line;
-  const std::size_t cut = line.rfind("... (");
-  return cut == line.npos ? line : line.substr(0, std::min(cut, line.rfind(' ', cut)));
-}
-
 }  // namespace
 
 bool is_programming_error(std::string_view text) {
@@ -120,7 +113,7 @@ std::string_view error_line_of(std::string_view text) {
 // A word with a digit is taken for a value, such as a key or an id. Text in other scripts is always
 // kept, because it may have no spaces between its words.
 std::string kind_of_error(std::string_view text) {
-  const std::string_view line = without_quoted_value(without_cut_word(error_line_of(text)));
+  const std::string_view line = without_quoted_value(error_line_of(text));
   std::string constant;
   for (const std::string& word : words_in(line, " ")) {
     const bool is_value = word.find_first_of("0123456789") != word.npos;
