@@ -376,7 +376,7 @@ TEST(accepted_findings, match_an_error_with_a_pattern) {
 
 TEST(accepted_findings, are_needed_while_their_error_strikes_other_cases) {
   const auto notes_after = [](const std::string& kind) {
-    audit_result r{.cases = {{.id = "generated.2"}, throwing("generated.3", {kind})}};
+    audit_result r{.cases = {{.id = "generated.2", .title = ""}, throwing("generated.3", {kind})}};
     apply_accepted(r, read_accepted("generated.2 error:KeyError", "file"));
     return r.notes;
   };
