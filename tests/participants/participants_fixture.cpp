@@ -73,6 +73,7 @@ run::result run_apart(const apart& what) {
                .topology = "the test's",
                .participants = &workers};
   s.stuck_after = what.stuck_after;
+  s.seen_enough = what.seen_enough;
   if (what.each_glance) {
     s.on_progress = [&](const run::progress& p) { what.each_glance(workers, p); };
   }

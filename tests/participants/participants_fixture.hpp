@@ -1,6 +1,7 @@
 // For tests of runs with real participants: a whole run in this process, which can disturb them.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ struct apart {
   std::function<std::string(std::uint32_t)> target_of{};
   std::string program = LOCKMARK_BINARY;
   duration stuck_after = std::chrono::seconds{10};  // as in setup
+  const std::atomic<bool>* seen_enough = nullptr;   // as in setup
 };
 
 // Runs to the end. Throws the exceptions of run_job.

@@ -20,6 +20,7 @@ namespace fs = std::filesystem;
 using run::phase;
 using testing::AllOf;
 using testing::Contains;
+using testing::ContainsRegex;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
@@ -186,22 +187,28 @@ TEST(participants, that_are_stopped_unasked_spoil_the_figures) {
   for (const char* loop : {"loop: closed", "loop: open, rate: 400/s"}) {
     const std::string job = std::string("load: {instances: 4, clients: 2, ") + loop +
                             "}\nparticipants: 4\nkeys: own\nhold: 1ms\nwarmup: 50ms\n"
-                            "stop: {duration: 2s}\nfloor: 0s\n";
-    bool stopped = false, resumed = false;
-    const run::result r =
-        run_apart({.lock = "memory/lock",
-                   .job = job,
-                   .target = "memory:",
-                   .each_glance = [&](run::process_worker_pool& workers, const run::progress& p) {
-                     if (p.now != phase::measuring) return;
-                     if (!std::exchange(stopped, true)) ::kill(workers.pid(1), SIGSTOP);
-                     if (p.elapsed_s > 1.5 && !std::exchange(resumed, true))
-                       ::kill(workers.pid(1), SIGCONT);
-                   }});
+                            "stop: {duration: 50s}\nfloor: 0s\n";
+    // The run ends with the stop, which lasts longer if a busy machine has delayed its start.
+    double resume_at_s = 0;
+    std::atomic<bool> resumed = false;
+    const auto stop_one = [&](run::process_worker_pool& workers, const run::progress& p) {
+      if (p.now != phase::measuring) return;
+      if (resume_at_s == 0) {
+        ::kill(workers.pid(1), SIGSTOP);
+        resume_at_s = p.elapsed_s + std::max(1.5, 3 * p.elapsed_s);
+      } else if (p.elapsed_s > resume_at_s && !resumed.exchange(true)) {
+        ::kill(workers.pid(1), SIGCONT);
+      }
+    };
+    const run::result r = run_apart({.lock = "memory/lock",
+                                     .job = job,
+                                     .target = "memory:",
+                                     .each_glance = stop_one,
+                                     .seen_enough = &resumed});
     EXPECT_EQ(r.how, run::ending::complete) << r.why;
     EXPECT_FALSE(r.verdict.valid) << loop;
     EXPECT_THAT(texts_of(r.verdict.reasons),
-                Contains(AllOf(HasSubstr("participant 2 stalled unexpectedly for 1."),
+                Contains(AllOf(ContainsRegex("participant 2 stalled unexpectedly for [1-9]"),
                                HasSubstr("longest stall"))));
   }
 }
