@@ -43,13 +43,13 @@ std::vector<std::string> words_of(const case_result& c) {
 }
 
 // A word of the file can be a glob pattern, for an error whose message varies.
-bool names(const accepted_line& line, std::string_view word) {
+bool has_word(const accepted_line& line, std::string_view word) {
   return matches_any(line.rules, word);
 }
 
 // A rule alone stands for every error.
 bool lists(const accepted_line& line, std::string_view word) {
-  return names(line, word) || names(line, rule_in(word));
+  return has_word(line, word) || has_word(line, rule_in(word));
 }
 
 bool names_case(const accepted_line& line, const case_result& c) {
@@ -74,7 +74,7 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
   const std::vector<std::string> words = words_of(c);
   acceptance found{.unlisted_rules = words};
   const auto is_in_file = [&lines](const std::string& word) {
-    return std::ranges::any_of(lines, [&word](const auto& any) { return names(any, word); });
+    return std::ranges::any_of(lines, [&word](const auto& any) { return has_word(any, word); });
   };
   for (const accepted_line& line : lines) {
     if (!names_case(line, c)) continue;
@@ -85,7 +85,7 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
       const bool has_rule = std::ranges::contains(line.rules, rule_in(word), rule_in);
       if (lists(line, word) || (names_error && has_rule && is_in_file(word)))
         std::erase(found.unlisted_rules, word);
-      if (names_error && names(line, rule_in(word))) found.accepts_any_error = true;
+      if (names_error && has_word(line, rule_in(word))) found.accepts_any_error = true;
     }
   }
   return found;
@@ -135,7 +135,7 @@ bool is_obsolete(const accepted_line& line, const audit_result& r) {
   for (const case_result& c : r.cases) {
     // An error that still occurs may strike this line's case in the next audit.
     for (const std::string& word : words_of(c)) {
-      if (rule_in(word) != word && names(line, word)) return false;
+      if (rule_in(word) != word && has_word(line, word)) return false;
     }
     if (c.shown.is == verdict::skip || !names_case(line, c)) continue;
     if (c.shown.is != verdict::pass && c.shown.is != verdict::limit) return false;
