@@ -148,8 +148,9 @@ void expiry_totals::add(std::string_view info, std::uint64_t effort) {
   const std::uint64_t long_us =
       std::max(first_check_us,
                (long_cycle_percent + steps * long_cycle_percent_per_effort) * 10'000 / field("hz"));
+  // The first check can come much sooner, so it counts only if it may overrun both limits.
   const std::uint64_t short_us =
-      std::max(first_check_us, short_cycle_us + steps * short_cycle_us_per_effort);
+      first_check_us == long_us ? long_us : short_cycle_us + (steps * short_cycle_us_per_effort);
   std::uint64_t long_cycles = cycles;  // with a high `hz`, the two kinds cannot be told apart
   if (long_us > short_us) {
     const std::uint64_t surplus_us = us - std::min(us, cycles * short_us);

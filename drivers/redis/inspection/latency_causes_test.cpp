@@ -106,6 +106,12 @@ TEST(latency_causes, tell_long_expiry_cycles_from_short_ones) {
   }
 }
 
+TEST(latency_causes, find_long_expiry_cycles_on_a_slow_server) {
+  expiry_totals totals;
+  totals.add(expiry_info(100, 40 + 400, 100 + 400) + "expired_keys:100000\r\n", 1);
+  EXPECT_EQ(long_cycles_in(totals), std::pair(std::uint64_t{40}, std::uint64_t{100'000}));
+}
+
 TEST(latency_causes, ignore_expiry_cycles_that_end_early) {
   expiry_totals totals;
   totals.add(expiry_info(10, 1, 25), 1);
