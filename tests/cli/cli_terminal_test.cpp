@@ -238,11 +238,14 @@ TEST_F(progress, into_a_pipe_is_a_line_a_second) {
   const auto warming = with("contended warming up"), measuring = with("contended measuring");
   EXPECT_GE(warming, 2) << e.err;
   EXPECT_GE(measuring, 2) << e.err;
-  EXPECT_EQ(static_cast<std::size_t>(warming + measuring), lines.size()) << e.err;
+  // On a busy machine, the time for a line can also come before or after the load.
+  const auto others =
+      with("contended connecting") + with("contended draining") + with("contended cleaning up");
+  EXPECT_EQ(static_cast<std::size_t>(warming + measuring + others), lines.size()) << e.err;
   // The warm-up lasts until the throughput is steady, so only the sum is known.
   const double took_s =
       3 + read_json(only_folder(dir_ / "runs") / "run.json")["run"]["warmup_s"].get<double>();
-  EXPECT_NEAR(static_cast<double>(lines.size()), took_s, 1.2) << e.err;
+  EXPECT_NEAR(static_cast<double>(warming + measuring), took_s, 1.2) << e.err;
 }
 
 // Quiet: no output at all if all goes well.
