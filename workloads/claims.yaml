@@ -16,6 +16,7 @@
 #                 recovers        The lock was granted again after the last fault.
 #                 never_recovers  The lock was not granted again after the last fault.
 # partly        The verdict if only some conditions are met. The default is refuted.
+# cores         The claim is inconclusive on a machine with fewer cores.
 # explained_if  Conditions of the same form that test the explanation in `mind`.
 
 - claim: "1a"
@@ -709,8 +710,9 @@
     redis/set_nx_px on one master.
   mind: >-
     Sharding helps only if there are many keys and each deployment has its own cores and network.
-    Five local servers share the same resources as one local server. A single hot key always stays
-    on one shard.
+    The experiment therefore needs a core for each of the five servers, and two for lockmark. A
+    single hot key always stays on one shard.
+  cores: 7
   runs:
     five deployments: {job: uncontended, lock: redis/sharded, topology: redis-independent}
     one deployment: {job: uncontended, lock: redis/set_nx_px, topology: redis}

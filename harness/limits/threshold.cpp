@@ -145,6 +145,14 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required) 
   return t;
 }
 
+threshold as_shown_for(threshold t, const report::recorded_run& run) {
+  if (!run.has_writes() || report::known_figure(t.figure).from != report::source::response)
+    return t;
+  t.qualifier = "acquire_";
+  t.text.replace(0, t.text.find_first_of("<>"), t.metric());
+  return t;
+}
+
 std::optional<std::string> broken_by(const threshold& t, const report::recorded_run& run) {
   const report::figure& f = report::known_figure(t.figure);
   const report::reading r = report::read_figure(f, run);

@@ -30,12 +30,15 @@ struct threshold {
   double limit = 0;         // nanoseconds, per second, a share of 1, or a number
   bool required = false;    // the text says what has to hold, not what fails
   std::string operation{};  // empty: all attempts
+  std::string qualifier{};  // precedes `figure` in messages
 
   std::string_view option() const { return required ? "--require" : "--fail"; }
   // "--require p99<20ms"
   std::string name() const { return std::string(option()) + " " + text; }
   // "p99" or "checkout.p99"
-  std::string metric() const { return operation.empty() ? figure : operation + "." + figure; }
+  std::string metric() const {
+    return (operation.empty() ? "" : operation + ".") + qualifier + figure;
+  }
   bool is_upper() const {
     return fails_if == comparison::above || fails_if == comparison::at_least;
   }
@@ -44,6 +47,10 @@ struct threshold {
 
 // `text`: what must not be, such as "p99>20ms"; of one that is required, what must be.
 config::parsed<threshold> parse_threshold(std::string_view text, bool required = false);
+
+// In a job that writes, outputs show the whole operation as "p99", but a limit on p99 ends at the
+// grant. Returns the limit under a name that only has that meaning, such as "acquire_p99<20ms".
+threshold as_shown_for(threshold t, const report::recorded_run& run);
 
 // The failure of a finished run: "p99 was 31.4 ms, and p99>20ms fails"; nothing if the limit holds.
 // Throws usage_error for a quantile of too few attempts, and for a figure that the run does not

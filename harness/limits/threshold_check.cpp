@@ -151,16 +151,17 @@ std::uint64_t attempts_to_meet(const threshold& limit) {
   return static_cast<std::uint64_t>(std::llround(1 / (1 - limit.limit)));
 }
 
-verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
+verdicts::obligation check_limit(const threshold& given, const report::recorded_run& whole,
                                  bool trusts_timings) {
   using verdicts::state;
+  const threshold limit = as_shown_for(given, whole);
   const report::recorded_run run =
       limit.operation.empty() ? whole : report::operation_of(whole, limit.operation);
   const report::row summary = report::row_of(run);
   const report::figure& f = report::known_figure(limit.figure);
   const std::optional<double> value = summary[f.name].value;
   const auto result = [&](state is, const std::string& text) {
-    return verdicts::obligation{verdicts::kind::limit, limit.name(), is,
+    return verdicts::obligation{verdicts::kind::limit, given.name(), is,
                                 std::max<std::uint64_t>(1, summary.samples()), text};
   };
   if (!summary.complete) return result(state::unknown, "the run did not finish");
@@ -203,8 +204,9 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
         fmt::format("{} needs {} attempts, but {} had {}", limit.name(), needed,
                     limit.operation.empty() ? "the run" : limit.operation, summary.samples()));
   }
-  return result(state::proven, fmt::format("{} was {} ({})", limit.name(),
-                                           limit.required ? "met" : "not triggered", was));
+  const char* const scope = limit.qualifier.empty() ? "" : ", without the hold and the write";
+  return result(state::proven, fmt::format("{} was {} ({}{})", limit.name(),
+                                           limit.required ? "met" : "not triggered", was, scope));
 }
 
 }  // namespace lockmark::gate

@@ -11,7 +11,7 @@ namespace lockmark::gate {
 
 // `trusts_timings`: the timings are right, apart from their noise. The obligation's subject is
 // threshold::name(). Throws usage_error if such a run is valid but did not report the metric.
-verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
+verdicts::obligation check_limit(const threshold& given, const report::recorded_run& whole,
                                  bool trusts_timings);
 
 // Whether a single error in this many calls would meet a limit on the error rate.

@@ -47,7 +47,7 @@ void add_headline(sheet& to) {
   if (to.made_for == medium::html) {
     lines = {sheet_text{v.word(to.in), text_role::headline}, sheet_text{v.explanation(to.in)}};
   } else {
-    lines = {sheet_text{.text = v.headline(to.in), .shade = tone_of(v), .emphasis = v.word(to.in)}};
+    lines = {sheet_text{.text = v.answer(to.in), .shade = tone_of(v), .emphasis = v.word(to.in)}};
   }
   to.conclusion.blocks.insert(to.conclusion.blocks.begin(), lines.begin(), lines.end());
   to.has_headline = true;

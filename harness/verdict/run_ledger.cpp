@@ -337,8 +337,12 @@ class run_evidence {
 
   std::optional<message> unserved_clients() const {
     if (const double success = r_.success_rate.value_or(1); success < least_usual_success) {
-      return message{r_.has_writes() ? "verdict_few_committed" : "verdict_few_granted",
-                     {success_percent(success)}};
+      const std::string percent = success_percent(success);
+      if (verdict_.saturated && !r_.run.is_closed_loop()) {
+        return message{r_.has_writes() ? "verdict_overloaded_writes" : "verdict_overloaded",
+                       {percent}};
+      }
+      return message{r_.has_writes() ? "verdict_few_committed" : "verdict_few_granted", {percent}};
     }
     if (verdict_.saturated) return message{"verdict_saturated", {}};
     if (r_.writes.fell_behind) return message{"verdict_commits_behind", {}};

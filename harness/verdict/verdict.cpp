@@ -66,6 +66,11 @@ bool is_routine(const obligation& o) {
   return o.is == state::unknown || o.of == kind::full_speed;
 }
 
+bool has_held(const ledger& obligations) {
+  const ledger tested = obligations.where([](const obligation& o) { return !o.is_note(); });
+  return lock_state_of(tested) == lock_state::held;
+}
+
 }  // namespace
 
 std::string_view name_of(grade g) {
@@ -126,8 +131,7 @@ std::string verdict::explanation(language in) const {
                          ? reason(in)
                          : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
   // A pass starts with what passed.
-  const ledger tested = obligations().where([](const obligation& o) { return !o.is_note(); });
-  if (grade_ != grade::qualified || lock_state_of(tested) != lock_state::held) return text;
+  if (grade_ != grade::qualified || !has_held(obligations_)) return text;
   return text_of({findings_[0].subject.empty() ? "verdict_held_but" : "verdict_held_and", {text}},
                  in);
 }
@@ -137,6 +141,27 @@ std::string verdict::headline(language in) const {
   const std::string text = explanation(in);
   const bool has_word = text.find(text_of({"closing_in", {word(in), ""}}, in)) != std::string::npos;
   return has_word ? text : text_of({"closing_in", {word(in), text}}, in);
+}
+
+std::optional<obligation> verdict::main_fact() const {
+  if (exit_status() != 0) return std::nullopt;
+  // A slow load generator only makes the lock look slower than it is.
+  const auto about_lock =
+      std::ranges::find_if(findings_, [](const obligation& o) { return o.of != kind::full_speed; });
+  if (about_lock != findings_.end()) return *about_lock;
+  const obligation* const untested = obligations_.find(kind::exclusion, state::unknown);
+  if (untested == nullptr || has_held(obligations_)) return std::nullopt;
+  return *untested;
+}
+
+std::string verdict::answer(language in) const {
+  const std::optional<obligation> fact = main_fact();
+  if (!fact) return headline(in);
+  std::string text = sentence_of(*fact, in);
+  const std::size_t others = findings_.size() - (fact->is_note() ? 0 : 1);
+  if (others > 0) text = text_of({"verdict_more", {text, std::to_string(others)}}, in);
+  if (has_held(obligations_)) text = text_of({"verdict_fact_held", {text}}, in);
+  return text_of({"verdict_fact_first", {text, word(in)}}, in);
 }
 
 verdict conclude(ledger obligations) {

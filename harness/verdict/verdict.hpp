@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,8 +39,13 @@ class verdict {
   std::string reason(language in = language::english) const;
   // The reason, and how many other findings are as serious.
   std::string explanation(language in = language::english) const;
-  // The word and the explanation.
+  // The word and the explanation, as JSON and CSV have them.
   std::string headline(language in = language::english) const;
+  // What a pass must not hide: a reservation about the lock, or that nothing tested it. Empty if
+  // there is none, and for any grade other than a pass.
+  std::optional<obligation> main_fact() const;
+  // The last line for a reader. It begins with the main fact, if there is one.
+  std::string answer(language in = language::english) const;
 
   // What stands in the way of a pass, the deciding obligation first.
   const std::vector<obligation>& findings() const { return findings_; }

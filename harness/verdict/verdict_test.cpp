@@ -16,7 +16,7 @@ ledger completed_ledger() {
   return done;
 }
 
-TEST(verdict, with_reservations_begins_with_what_passed) {
+TEST(verdict, the_headline_of_a_reservation_begins_with_what_passed) {
   ledger found;
   found.prove(kind::completed, 1);
   found.refute(kind::advisory, {"verdict_few_granted", {"0.3"}});
@@ -25,6 +25,30 @@ TEST(verdict, with_reservations_begins_with_what_passed) {
   EXPECT_EQ(conclude(held).headline(),
             "PASS with reservations: exclusion held, but only 0.3 % of the attempts were granted");
   EXPECT_EQ(conclude(found).headline().find("held"), std::string::npos);
+}
+
+TEST(verdict, the_answer_begins_with_the_main_fact) {
+  ledger held = completed_ledger();
+  held.prove(kind::exclusion, 100);
+  EXPECT_EQ(conclude(held).answer(), "PASS");
+  ledger overloaded = held;
+  overloaded.refute(kind::advisory, {"verdict_overloaded", {"51"}});
+  EXPECT_EQ(conclude(overloaded).answer(),
+            "overloaded: only 51 % of the attempts were granted; exclusion held (PASS with "
+            "reservations)");
+  held.refute(kind::full_speed, "the machine was busy");
+  EXPECT_EQ(conclude(held).answer(), conclude(held).headline());
+  overloaded.refute(kind::exclusion, "two holders");
+  EXPECT_EQ(conclude(overloaded).answer(), "NOT HELD: two holders");
+}
+
+TEST(verdict, the_answer_says_that_nothing_contended_also_on_a_busy_machine) {
+  ledger idle = completed_ledger();
+  idle.leave_open(kind::exclusion, {"untested_no_meeting", {}}, no_contention);
+  EXPECT_TRUE(conclude(idle).is_green());
+  EXPECT_TRUE(conclude(idle).answer().ends_with("nothing contended (PASS)"));
+  idle.refute(kind::full_speed, "the machine was busy");
+  EXPECT_TRUE(conclude(idle).answer().starts_with("mutual exclusion was not tested"));
 }
 
 TEST(verdict, is_never_green_by_default) {

@@ -164,6 +164,12 @@ std::string_view name_of(answer a) {
 
 judgement judge(const claim& what, const evidence& found) {
   judgement all = judge_all(what.true_if, what.partly, found);
+  if (const auto cores = found.fewest_cores(); cores && *cores < what.cores) {
+    return {answer::inconclusive,
+            fmt::format("the experiment needs {} cores, so that its servers do not compete for "
+                        "them, but the machine has {}; {}",
+                        what.cores, *cores, all.because)};
+  }
   const auto needs_timings = [](const condition& c) {
     return c.of != nullptr || c.is == condition::kind::recovers;
   };

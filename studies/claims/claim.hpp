@@ -61,12 +61,13 @@ struct claim {
   answer partly = answer::refuted;  // if only some conditions are met
   // What must be seen, too, if `mind` gives the reason; may be empty.
   std::vector<condition> explained_if{};
+  std::uint64_t cores = 0;  // a machine with fewer cannot decide the claim
 };
 
 // Reads a YAML file like workloads/claims.yaml, in its order. Throws usage_error: "NAME:LINE: ...".
 std::vector<claim> read_claims(std::string_view text, std::string_view name);
 
-// Inconclusive if a figure is missing, or if chance may have decided.
+// Inconclusive if a figure is missing, if the machine was too small, or if chance may have decided.
 judgement judge(const claim& what, const evidence& found);
 
 // "confirmed", ...

@@ -51,6 +51,21 @@ TEST(claims_falls, is_confirmed_only_where_ranges_do_not_touch) {
   EXPECT_EQ(order_of({20, 31, 22}, {30, 21, 29}), answer::inconclusive);
 }
 
+TEST(claims_falls, is_not_decided_on_a_machine_whose_servers_share_their_cores) {
+  claim sharding;
+  sharding.true_if = {{kind::falls, {"five", "one"}, &grants_per_s}};
+  sharding.cores = 7;
+  const auto on_cores = [&sharding](int cores) {
+    runs_by_label runs{{"five", {run_with(20)}}, {"one", {run_with(30)}}};
+    for (auto& [label, of_label] : runs)
+      report::edited(of_label[0]).content["provenance"]["host"]["cores"] = cores;
+    return judge(sharding, evidence(runs));
+  };
+  EXPECT_EQ(on_cores(2).is, answer::inconclusive);
+  EXPECT_THAT(on_cores(2).because, testing::HasSubstr("needs 7 cores"));
+  EXPECT_EQ(on_cores(7).is, answer::refuted);
+}
+
 TEST(claims_falls, leaves_out_runs_that_were_not_finished) {
   runs_by_label runs;
   runs["a"] = {run_with(30), run_with(1, 0, false)};

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "harness/base/lists.hpp"
 #include "harness/report/rows/caveats.hpp"
@@ -98,6 +99,13 @@ std::string evidence::invalid_runs_text() const {
 bool evidence::has_incomplete_run() const {
   return std::ranges::any_of(
       runs_, [](const auto& each) { return !std::ranges::all_of(each.second, took_place); });
+}
+
+std::optional<std::uint64_t> evidence::fewest_cores() const {
+  std::optional<std::uint64_t> fewest;
+  for (const auto& r : runs_ | std::views::values | std::views::join)
+    fewest = std::min(fewest.value_or(r.provenance.host.cores), r.provenance.host.cores);
+  return fewest;
 }
 
 std::uint64_t evidence::never_recovered(std::string_view label) const {

@@ -46,6 +46,8 @@ class evidence {
   // Names the experiments that have INVALID runs. Empty if there are none.
   std::string invalid_runs_text() const;
   bool has_incomplete_run() const;
+  // The cores of the smallest machine that made a run. Nothing if there is no run.
+  std::optional<std::uint64_t> fewest_cores() const;
   // The number of runs without any grant after the last fault.
   std::uint64_t never_recovered(std::string_view label) const;
 

@@ -72,7 +72,8 @@ class reader {
   }
 
   claim read_claim(const YAML::Node& node) const {
-    allow(node, {"claim", "says", "predicts", "mind", "runs", "true_if", "partly", "explained_if"});
+    allow(node, {"claim", "says", "predicts", "mind", "runs", "true_if", "partly", "explained_if",
+                 "cores"});
     claim c{get<std::string>(node, "claim"),
             get<std::string>(node, "says"),
             get<std::string>(node, "predicts"),
@@ -87,6 +88,7 @@ class reader {
     for (const YAML::Node& each : node["explained_if"]) {
       c.explained_if.push_back(read_condition(each, c));
     }
+    if (node["cores"]) c.cores = node["cores"].as<std::uint64_t>();
     if (node["partly"]) {
       if (node["partly"].as<std::string>() != "depends")
         refuse(node, "the only valid value of partly is depends");

@@ -18,6 +18,10 @@ void replace_totals(const stored::operation& by, stored::run_record& in) {
 
 }  // namespace
 
+std::string acquire_label(std::string_view percentile, bool writes) {
+  return (writes ? "acquire " : "") + std::string(percentile);
+}
+
 bool is_kept_by_operation(const figure& f) {
   return f.from == source::response || f.name == "success_rate" || f.name == "tps" ||
          f.name == "samples";

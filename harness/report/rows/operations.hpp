@@ -11,6 +11,10 @@
 
 namespace lockmark::report {
 
+// Operations and stages measure until the grant. In a job that writes, a plain "p99" would mean the
+// whole operation.
+std::string acquire_label(std::string_view percentile, bool writes);
+
 // Whether a run has this figure for each operation too.
 bool is_kept_by_operation(const figure& f);
 

@@ -50,10 +50,10 @@ json stage_data(const stored::stage& s, bool writes) {
   const std::string success = shown_share(s.success_rate);
   const std::string p50 = percentile_text(s.response_p50_ns, s.response_p50_refused);
   const std::string p99 = percentile_text(s.response_p99_ns, s.response_p99_refused);
-  const std::string text =
-      fmt::format("{}: {}{}, {} {}, success {}, p50 {}, p99 {}{}{}", period,
-                  s.to_clients ? "" : "offered ", offered, writes ? "committed" : "granted",
-                  granted, success, p50, p99, note.empty() ? "" : "; ", note);
+  const std::string text = fmt::format(
+      "{}: {}{}, {} {}, success {}, {} {}, {} {}{}{}", period, s.to_clients ? "" : "offered ",
+      offered, writes ? "committed" : "granted", granted, success, acquire_label("p50", writes),
+      p50, acquire_label("p99", writes), p99, note.empty() ? "" : "; ", note);
   return {{"period", period},   {"offered", offered},
           {"granted", granted}, {"success", success},
           {"p50", p50},         {"p99", p99},
@@ -73,8 +73,8 @@ json operation_data(const operation_row& o, bool writes) {
   std::string text =
       fmt::format("{}: {} of {} {}", o.name, cell("success_rate", o.success_rate),
                   with_plain_numbers(cell("samples", o.samples)), writes ? "succeeded" : "granted");
-  if (o.p50.value) text += ", p50 " + cell("p50", o.p50);
-  if (o.p99.value) text += ", p99 " + cell("p99", o.p99);
+  if (o.p50.value) text += fmt::format(", {} {}", acquire_label("p50", writes), cell("p50", o.p50));
+  if (o.p99.value) text += fmt::format(", {} {}", acquire_label("p99", writes), cell("p99", o.p99));
   if (o.p50.refused && o.granted_p50.value) {
     const std::string of_grants = cell("p50", o.granted_p50);
     text += "; p50 of the grants " + of_grants;

@@ -199,7 +199,7 @@ class brief_entries {
     exclusion.label = "exclusion";
     std::string& text = exclusion.items.at(0);
     text = brief_verdict_sentence(run_);
-    if (verdict_.headline().find(text) != std::string::npos) exclusion.items.clear();
+    if (answer().find(text) != std::string::npos) exclusion.items.clear();
     copy("checked");
     add_violation();
     copy("fault");
@@ -219,7 +219,7 @@ class brief_entries {
   void add_measurement() {
     screen_entry& entry = copy("figures");
     entry.label = "measurement";
-    std::erase(entry.items, "- " + verdict_.reason());
+    if (!verdict_.main_fact()) std::erase(entry.items, "- " + verdict_.reason());
     for (const message& reason : row_.reasons) {
       const bool is_summarized = (row_.valid || row_.only_noise) && is_noise(reason.type());
       if (is_summarized || reason.is(finding_type::idle_key))
@@ -257,12 +257,14 @@ class brief_entries {
              ": every limit was met, although host noise slowed the run and made its timings "
              "INVALID for comparisons";
     }
+    const std::optional<verdicts::obligation> fact = verdict_.main_fact();
     if (verdict_.is_green() && !limit_lines(verdict_).empty()) {
-      return verdict_.word() + ": every limit was met";
+      return verdict_.word() + ": every limit was met" +
+             (fact ? ", but " + verdicts::sentence_of(*fact) : "");
     }
     if (is_decided_by(verdicts::kind::limit)) return limit_for_people(verdict_.headline());
     const bool is_count = is_decided_by(verdicts::kind::exclusion) && !has_failed_probe(run_);
-    return is_count ? with_grouped_numbers(verdict_.headline()) : verdict_.headline();
+    return is_count ? with_grouped_numbers(verdict_.answer()) : verdict_.answer();
   }
 
   const recorded_run& run_;

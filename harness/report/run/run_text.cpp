@@ -211,7 +211,7 @@ json data_of(const recorded_run& run, const row& r) {
   data["verdict_says"] = verdict_text(run, r);
   data["is_shared"] = run.safety.holders_allowed != 1U || !run.roles.empty();
   data["has_backlog"] = run.durations.queue_lag.count > 0;
-  data["headline"] = r.verdict().headline();
+  data["headline"] = r.verdict().answer();
   data["figures_are"] = figures_text(run, r);
   std::vector<message> of_figures = r.reasons;
   if (r.untested) std::erase(of_figures, *r.untested);

@@ -1,4 +1,6 @@
 // The operations of mixed jobs, as a table below that of the totals.
+#include "harness/report/rows/operations.hpp"
+
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
@@ -9,14 +11,15 @@ namespace lockmark::report {
 
 void add_operations(const std::vector<row>& rows, sheet& to) {
   const auto head = [&to](const char* english) { return translated(english, to.in); };
+  const bool writes = std::ranges::any_of(rows, &row::writes);
   sheet_table table{head("Operations"),
                     {{"", head("lock"), false},
                      {"", head("operation"), false},
                      {"", head("samples")},
                      {"", head("success rate")},
                      {"", "TPS"},
-                     {"", "p50"},
-                     {"", "p99"}},
+                     {"", acquire_label("p50", writes)},
+                     {"", acquire_label("p99", writes)}},
                     2};
   const bool names_topology = distinct(rows, &row::topology).size() > 1;
   const bool names_scenario = distinct(rows, &row::scenario).size() > 1;

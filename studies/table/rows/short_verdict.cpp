@@ -83,7 +83,8 @@ std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
 void add_short_headline(const std::string& reason, sheet& to) {
   const std::string word = to.verdict.word(to.in);
   const std::string start = text_of({"closing_in", {word, ""}}, to.in);
-  const std::string whole = reason.find(start) == std::string::npos ? start + reason : reason;
+  std::string whole = reason.find(start) == std::string::npos ? start + reason : reason;
+  if (to.verdict.main_fact()) whole = sentence_of({"verdict_fact_first", {reason, word}}, to.in);
   if (to.made_for == medium::markdown) {
     to.conclusion.add({.text = whole, .emphasis = word});
   } else if (to.is_brief || to.verdict.exit_status() == 0) {
@@ -109,6 +110,14 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
     };
     if (to.made_for == medium::markdown && std::ranges::any_of(rows_by_lock(rows), is_intact))
       caveats.push_back(sentence_of(if_passed, to.in));
+  } else if (to.verdict.main_fact()) {
+    reason = text_of(if_passed, to.in);
+    if (!caveats.empty()) {
+      reason = text_of({"short_fact_then", {caveats.front(), reason}}, to.in);
+      caveats.erase(caveats.begin());
+    } else if (std::ranges::none_of(rows, &row::is_control)) {
+      reason = text_of({"short_no_contention", {reason}}, to.in);
+    }
   }
   if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {
     caveats.push_back(bounds_caveat(rows, to));

@@ -1,0 +1,63 @@
+"""The last line begins with the main fact, and a name has one meaning on a screen."""
+import json
+import re
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "environments"))
+from support import Case, main
+
+SHORT = ["--duration", "2s", "--set", "floor=0s", "--set", "warmup=0s"]
+# Each of the two requests per second is released long before the next.
+APART = ["--on", "memory:", "--rate", "2/s", "--hold", "1ms", *SHORT]
+OVERLOADED = ["--on", "memory:", "--rate", "20/s", "--hold", "200ms", "--wait", "100ms",
+              "--clients", "16", *SHORT]
+
+
+class Quick(Case):
+    def screen(self, *arguments):
+        """Returns the text as one line, and the conclusion. Noise may make the run INVALID."""
+        out = self.path / f"out{len(list(self.path.iterdir()))}"
+        done = self.call(*arguments, "--quiet", "--out", out)
+        self.assert_passed_or_noisy(done, out)
+        [run, *_] = out.glob("**/run.json")
+        return " ".join(done.stdout.split()), json.loads(run.read_text())["conclusion"]
+
+    def assert_last_line(self, arguments, pattern, grades):
+        for form in ([], ["--brief"]):
+            text, conclusion = self.screen(*arguments, *form)
+            if conclusion["exit_status"] == 0:
+                self.assertRegex(text, pattern)
+                self.assertIn(conclusion["grade"], grades)
+                self.assertRegex(conclusion["headline"], "^PASS")
+
+    def test_a_run_without_contention_says_so(self):
+        self.assert_last_line(["run", "contended", *APART],
+                              r" result mutual exclusion was not tested: .* nothing contended .*PASS",
+                              ("pass", "qualified"))
+
+    def test_an_overloaded_run_begins_with_the_overload(self):
+        self.assert_last_line(["run", "contended", *OVERLOADED],
+                              r" result overloaded: only \d+ % .*\(PASS with reservations\)",
+                              ("qualified",))
+
+    def test_a_table_begins_with_its_main_fact(self):
+        table = ["table", "--scenarios", "contended", "--locks", "memory/lock", "--repeats", "1"]
+        for load, pattern in ((APART, r"Nothing contended; it is unknown .* \(PASS"),
+                              (OVERLOADED, r"overloaded: only \d+ % .*; the lock held \(PASS with")):
+            text, conclusion = self.screen(*table, *load, "--brief")
+            if conclusion["exit_status"] == 0:
+                self.assertRegex(text, pattern)
+
+    def test_a_limit_on_the_lock_wait_is_not_shown_as_the_latency_of_a_write(self):
+        done = self.call("run", "stock", "--on", "local:postgres", "--lock", "postgres/for_update",
+                         "--hold", "20ms", "--keys", "own", "--require", "p50<10s",
+                         "--fail", "max>20s", "--require", "operation_p50<10s", "--brief", *SHORT)
+        limits = done.stdout[done.stdout.index("  limits"):]
+        self.assertEqual(re.findall(r"(?<![\w.])(?:p50|max)\b", limits), [], limits)
+        for name in ("acquire_p50<10s", "acquire_max>20s", "operation_p50<10s"):
+            self.assertIn(name, limits)
+
+
+if __name__ == "__main__":
+    main()
