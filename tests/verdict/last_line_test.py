@@ -19,7 +19,7 @@ class Quick(Case):
         """Returns the text as one line, and the conclusion. Noise may make the run INVALID."""
         out = self.path / f"out{len(list(self.path.iterdir()))}"
         done = self.call(*arguments, "--quiet", "--out", out)
-        self.assert_passed_or_noisy(done, out)
+        self.assert_passed_or_noisy(done)
         [run, *_] = out.glob("**/run.json")
         return " ".join(done.stdout.split()), json.loads(run.read_text())["conclusion"]
 
