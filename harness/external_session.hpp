@@ -54,7 +54,8 @@ inline time_point external_reply_limit(const request& r) {
   return std::max(r.answer_by(), r.deadline + std::chrono::milliseconds{700});
 }
 
-// A call that is in doubt counts as hung if it has not returned this long after all others ended.
+// A call that is in doubt counts as hung if it has not returned this long after the measurement, or
+// after it became overdue if that was later.
 inline constexpr duration last_chance_to_reply = std::chrono::seconds{2};
 
 inline constexpr std::string_view no_external_reply = "the lock client did not reply in time";
@@ -66,6 +67,13 @@ struct reply_details {
   std::string error{};     // the library's exception, without secrets
   bool called_library = true;  // false: the adapter refused by itself, because it had no handle
   std::string trace{};         // of the exception, in lines; only the first time that it is thrown
+};
+
+// A grant whose acquire had already ended in doubt.
+struct late_grant {
+  request of;
+  time_point asked;
+  grant granted;
 };
 
 class external_session : public session {
@@ -89,11 +97,17 @@ class external_session : public session {
 
   // The clients with a call that is in doubt and has not returned. Planned cycles do not count.
   virtual std::size_t overdue_clients() const = 0;
+  // When the latest of those calls became overdue. time_point::min() if there is none.
+  virtual time_point overdue_since() const { return time_point::min(); }
 
   // Null if the adapter needs a request for each call.
   virtual cycle_session* cycles() = 0;
 
   virtual const reply_details& last_reply(std::uint32_t client) const = 0;
+
+  // The client now holds the key, and its acquires end in doubt until it has released it. Without
+  // this callback, the session releases a late grant at once.
+  std::function<void(const late_grant&)> on_late_grant;
 
   // Both are optional and are called on the loop, in the adapter's order: a call whose reply came
   // before the report has already returned.

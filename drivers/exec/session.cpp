@@ -57,7 +57,9 @@ task<outcome<nothing>> exec_session::release(request r) {
 }
 
 task<outcome<grant>> exec_session::call(operation op, request r) {
-  if (op == operation::acquire && clients_.at(r.client).overdue > 0) {
+  client_state& client = clients_.at(r.client);
+  if (op == operation::release && client.late_key == r.key) client.late_key.reset();
+  if (op == operation::acquire && (client.overdue > 0 || client.late_key)) {
     const bool caught_up = co_await wait_for_overdue_calls(r);
     if (!caught_up) {
       on_error_(no_external_reply);
@@ -66,7 +68,6 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   }
   const time_point asked = loop_.now();
   const std::uint64_t id = ++last_id_;
-  client_state& client = clients_.at(r.client);
   const bool old_handle = op != operation::acquire && std::exchange(client.old_handle, false);
   std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r), old_handle);
   const time_point limit = waits_forever_ ? time_point::max() : external_reply_limit(r);
@@ -79,7 +80,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
       client.last_reply = details_of_failure(op, link_->reported_failure());
       co_return doubt::connection_lost;
     }
-    add_overdue(id, {r, op == operation::acquire});
+    add_overdue(id, {r, asked, op == operation::acquire});
     on_error_(no_external_reply);
     co_return doubt::deadline;
   }
@@ -112,15 +113,24 @@ void exec_session::cancel(std::uint32_t client) {
 task<bool> exec_session::wait_for_overdue_calls(request r) {
   client_state& client = clients_.at(r.client);
   client.caught_up.clear();
-  if (!link_->dead()) co_await client.caught_up.wait_until(r.deadline);
+  if (!link_->dead() && !client.late_key) co_await client.caught_up.wait_until(r.deadline);
   if (link_->dead()) throw no_server(link_->sentence());
-  co_return client.overdue == 0;
+  co_return client.overdue == 0 && !client.late_key;
 }
 
 std::size_t exec_session::overdue_clients() const {
   if (link_->dead()) return 0;
   const auto is_overdue = [](const client_state& c) { return c.overdue > 0; };
   return static_cast<std::size_t>(std::ranges::count_if(clients_, is_overdue));
+}
+
+time_point exec_session::overdue_since() const {
+  time_point latest = time_point::min();
+  if (link_->dead()) return latest;
+  for (const auto& [id, call] : overdue_) {
+    latest = std::max({latest, call.asked, external_reply_limit(call.sent)});
+  }
+  return latest;
 }
 
 void exec_session::add_overdue(std::uint64_t id, const overdue_call& late) {
@@ -139,14 +149,21 @@ void exec_session::cancel_automatic_release(const request& r) {
 void exec_session::finish_overdue(const answer& late) {
   const auto found = overdue_.extract(late.id);
   if (found.empty()) return;
-  const request& r = found.mapped().sent;
-  if (found.mapped().release_if_granted && late.ending->done()) {
+  const auto& [r, asked, release_if_granted] = found.mapped();
+  client_state& client = clients_.at(r.client);
+  const bool is_held = release_if_granted && late.ending->done();
+  // A nested acquire only adds a level to a hold that the caller already has.
+  if (is_held && on_late_grant && !r.is_follow_up) {
+    client.late_key = r.key;
+    grant g = late.ending->value();
+    if (late.valid) g.valid_until = (late.at ? late.at->ended : asked) + *late.valid;
+    on_late_grant({r, asked, g});
+  } else if (is_held) {
     const std::uint64_t id = ++last_id_;
-    add_overdue(id, {r, false});
+    add_overdue(id, {r, loop_.now(), false});
     link_->tell(id,
                 call_line(operation::release, id, r, std::chrono::seconds{1}, duration{}, name(r)));
   }
-  client_state& client = clients_.at(r.client);
   if (--client.overdue == 0) client.caught_up.set();
 }
 

@@ -32,6 +32,7 @@ class exec_session final : public external_session {
   void wait_for_late_replies() override { waits_forever_ = true; }
   void fail_on_early_exceptions() override { failures_.fail_early(); }
   std::size_t overdue_clients() const override;
+  time_point overdue_since() const override;
   cycle_session* cycles() override { return cycles_ ? &*cycles_ : nullptr; }
   const reply_details& last_reply(std::uint32_t client) const override {
     return clients_.at(client).last_reply;
@@ -41,12 +42,14 @@ class exec_session final : public external_session {
   // A call that timed out here but may still be running in the child.
   struct overdue_call {
     request sent;
+    time_point asked;
     bool release_if_granted = false;
   };
 
   struct client_state {
     explicit client_state(loop& l) : caught_up(l) {}
     std::size_t overdue = 0;
+    std::optional<std::uint32_t> late_key;  // passed to on_late_grant, and not released yet
     signal caught_up;
     std::uint64_t last_id = 0;
     bool old_handle = false;  // for the next release or renew

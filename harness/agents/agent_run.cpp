@@ -39,6 +39,7 @@ void set_gauges(const run::gauges& from, wire::Gauges& to) {
   to.set_failed_ns(of(from.failed_ns));
   to.set_busy_ns(of(from.busy_ns));
   to.set_connected(of(from.connected));
+  to.set_decided_ns(of(from.decided_ns));
 }
 
 wire::Failure as_failure(const std::exception_ptr& why) {

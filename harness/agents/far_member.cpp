@@ -109,6 +109,7 @@ void far_member::take_gauges(const wire::Gauges& g, host_clock& clock) {
   set(gauges_.failed_ns, ours(g.failed_ns()));
   set(gauges_.busy_ns, g.busy_ns());
   set(gauges_.connected, g.connected());
+  set(gauges_.decided_ns, ours(g.decided_ns()));
 }
 
 // Its clients may hold and wait still, but nobody will hear of it: a hold that goes on would make

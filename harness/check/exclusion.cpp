@@ -7,12 +7,14 @@ namespace lockmark::check {
 namespace {
 
 constexpr std::size_t most_overlaps = 10'000;
+// Delayed replies can shorten or split the pause that one lease causes.
+constexpr std::int64_t pauses_per_lease = 4;
 
 }  // namespace
 
 exclusion::exclusion(const shared_keys& keys, const clock_errors* clocks, std::uint32_t holders,
-                     std::size_t keep)
-    : keys_(keys), clocks_(clocks), holders_(holders), keep_(keep) {}
+                     std::size_t keep, std::int64_t lease_ns)
+    : keys_(keys), clocks_(clocks), holders_(holders), keep_(keep), lease_ns_(lease_ns) {}
 
 void exclusion::granted(const event& e) {
   key_state& state = keys_[e.key];
@@ -21,6 +23,8 @@ void exclusion::granted(const event& e) {
     log_.handed_over(e.key);
   }
   state.last_client = e.client;
+  const std::int64_t pause_ns = e.at_ns - std::exchange(state.granted_ns, e.at_ns);
+  if (pause_ns >= lease_ns_ / pauses_per_lease) state.pause_ended_ns = e.at_ns;
   const hold entered{
       .client = e.client, .token = e.token, .granted_ns = e.at_ns, .shared = e.shared};
   if (!state.open.empty()) find_overlaps(state, entered, e.key);
@@ -54,7 +58,13 @@ std::vector<hold>::iterator exclusion::hold_of(key_state& state, std::uint32_t c
 void exclusion::promised(const event& e) {
   key_state& state = keys_[e.key];
   const auto mine = hold_of(state, e.client);
-  if (mine != state.open.end()) mine->promised_ns = static_cast<std::int64_t>(e.token);
+  if (mine == state.open.end()) return;
+  const auto until_ns = static_cast<std::int64_t>(e.token);
+  if (!e.early) {
+    mine->promised_ns = until_ns;
+  } else if (holders_ != 1 || e.shared || state.pause_ended_ns > until_ns - lease_ns_) {
+    mine->promised_ns = std::min(mine->promised_ns, std::max(until_ns, mine->granted_ns));
+  }
 }
 
 void exclusion::released(const event& e) {

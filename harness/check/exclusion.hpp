@@ -8,6 +8,11 @@
 // other. A hold whose client has promised to leave the resource alone from a time on ends then,
 // also if the client was stopped and releases later.
 //
+// The reply to an overdue acquire may arrive after its lease has expired, through no fault of the
+// lock. Such a late hold therefore ends at its earliest expiry. However, a mutex that was really
+// taken has kept all others out for a lease. So if the grants of the key never paused since the
+// request, the whole hold counts.
+//
 // Reads events in order of time (see merge.hpp); touches one key per event.
 #pragma once
 
@@ -31,11 +36,15 @@ struct overlap {
 
 class exclusion {
  public:
+  static constexpr std::size_t usually_kept = 20;
+
   // `clocks`: how far those of two holders may differ; null: they share one. A longer overlap is
   // certain, a shorter one only possible. `holders`: how many clients may hold a key at once; 0:
   // any number. Keeps the first `keep` violations in full, between hosts only certain ones.
+  // `lease_ns`: the least time after which a grant can expire.
   explicit exclusion(const shared_keys& keys, const clock_errors* clocks = nullptr,
-                     std::uint32_t holders = 1, std::size_t keep = 20);
+                     std::uint32_t holders = 1, std::size_t keep = usually_kept,
+                     std::int64_t lease_ns = 0);
 
   void granted(const event& e);
   void promised(const event& e);
@@ -62,11 +71,14 @@ class exclusion {
     std::vector<hold> open;        // usually none or one
     std::vector<violation> pairs;  // overlaps whose second end is not yet known
     std::uint32_t last_client = none;
+    std::int64_t granted_ns = 0;      // most recently
+    std::int64_t pause_ended_ns = 0;  // the last grant that followed a long time without any
 
     void clear() {
       open.clear();
       pairs.clear();
       last_client = none;
+      granted_ns = pause_ended_ns = 0;
     }
   };
   static constexpr std::uint32_t none = static_cast<std::uint32_t>(-1);
@@ -80,6 +92,7 @@ class exclusion {
   const clock_errors* clocks_;
   std::uint32_t holders_;
   std::size_t keep_;
+  std::int64_t lease_ns_;
   std::uint64_t certain_ = 0;
   std::uint64_t possible_ = 0;
   std::uint64_t transfers_ = 0;

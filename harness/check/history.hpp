@@ -48,7 +48,8 @@ struct event {
   bool cut : 1 = false;      // of an end: the client's process died before it
   bool guarded : 1 = false;  // of a grant or a release: the holder accessed the guarded register
   // Of `ended` or `settled`: refused before the timeout. Of a release: the row's commit follows.
-  // Of `wrote`: the lease or the session ended before the hold did.
+  // Of `wrote`: the lease or the session ended before the hold did. Of a grant: it was late, and
+  // newer tokens may exist. Of `promised`: the time is the earliest expiry of a late grant.
   bool early : 1 = false;
   // 0 if the attempt has no steps. Otherwise the position of the key among the attempt's, from 1,
   // and `granted` and `ended` concern only that key. Of `settled`: the number of keys asked for.

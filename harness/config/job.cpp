@@ -257,6 +257,19 @@ std::string apply_assignment(job& target, std::string_view assignment) {
   return given.key;
 }
 
+// Every run has a cooldown. The key is still read, so that existing jobs load.
+option<job> cooldown_key() {
+  return {.name = "cooldown",
+          .fallback = "true",
+          .allowed = std::string{text_form<bool>::what},
+          .help = "has no effect; the load always continues until the measured attempts have ended",
+          .read = [](job&, std::string_view, std::string_view text) -> std::optional<problem> {
+            if (const auto value = parse_bool(text); !value) return value.error();
+            return std::nullopt;
+          },
+          .write = [](const job&) { return std::vector<std::pair<std::string, std::string>>{}; }};
+}
+
 // clang-format off
 option_table<job> load_keys() {
   return {
@@ -397,10 +410,7 @@ option_table<job> run_control_keys() {
             "is free after a release; turn it off for a lock with a minimum hold time"),
     declare("warmup", &job::warmup, "1s", {0s, 24h},
             "how long the load runs at least before the measurement starts"),
-    declare("cooldown", &job::cooldown, "false",
-            "whether the load continues after the measurement until the measured attempts have "
-            "finished, so that a short run does not understate long waits; has no effect with "
-            "agents"),
+    cooldown_key(),
     declare("stop.samples", &job::stop_samples, "0", {0, 1'000'000'000'000},
             "minimum number of attempts to measure; 0 means no minimum"),
     declare("stop.owner_changes", &job::stop_owner_changes, "0", {0, 1'000'000'000'000},
@@ -586,8 +596,8 @@ void check_job(const job& checked) {
 std::string print_job(const job& printed) {
   auto settings = write_all(the_options(), printed);
   // Releases that predate these keys can still read a job that does not use them.
-  for (const char* key : {"prefix", "connections", "probe", "cooldown", "trace.columns",
-                          "load.burst", "keys_per_attempt", "key_order", "work", "max_retries"}) {
+  for (const char* key : {"prefix", "connections", "probe", "trace.columns", "load.burst",
+                          "keys_per_attempt", "key_order", "work", "max_retries"}) {
     const auto row = std::ranges::find(the_options(), key, &option<job>::name);
     std::erase(settings, std::pair(row->name, row->fallback));
   }

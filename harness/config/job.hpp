@@ -148,7 +148,6 @@ struct job {
 
   bool probe{};
   duration warmup{};
-  bool cooldown{};
   std::uint64_t stop_samples{};        // 0: none
   std::uint64_t stop_owner_changes{};  // 0: none
   duration stop_duration{};            // 0: none
@@ -178,6 +177,8 @@ struct job {
   bool has_private_keys() const;
   duration shortest_wait() const;
   duration longest_wait() const;
+  // A correct lock stays with a holder for at least this long, whether by lease or by session.
+  duration shortest_expiry() const { return lease < session_timeout ? lease : session_timeout; }
   // Whether an attempt may need several keys or a second connection.
   bool has_steps() const;
 

@@ -65,14 +65,6 @@ void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
   reset_attempt(intended, why);
 }
 
-void actor::begin_uncounted() {
-  count_overrun(current_time());
-  stage_.note_uncounted(plan_.class_of(), intended_, current_time(), true);
-  reset_attempt(current_time(), lateness::timer);
-  if (std::exchange(counted_, false)) gauges::add(stage_.gauges.awaited, -1);
-  ask();
-}
-
 // As in retry(), a busy lock that could not be retried in time counts as a timeout.
 void actor::stop_retrying() {
   const bool retries = stage_.job.retry.kind != config::retry_policy::shape::none;
@@ -96,7 +88,7 @@ void actor::reset_attempt(time_point intended, lateness why) {
   intended_ = intended;
   why_late_ = why;
   counted_ = stage_.window.contains(to_ns(intended));
-  if (counted_) gauges::add(stage_.gauges.awaited, 1);
+  late_expiry_ = time_point::max();
   phase_ = phase::drawn;
   in_no_call();
   lost_a_key_ = false;
@@ -265,7 +257,6 @@ bool actor::worked(const outcome<nothing>& answer) {
 void actor::got_it(time_point at, duration pipe) {
   ending_ = ending::granted;
   reached(at);
-  if (counted_) gauges::add(stage_.gauges.awaited, -1);
   gauges::add(stage_.gauges.granted, 1);
   if (!counted_) return stage_.note_uncounted(plan_.class_of(), intended_, at - pipe, true);
   stage_.count_ending(counter::granted, plan_.class_of());
@@ -394,7 +385,6 @@ void actor::finish(time_point at) {
   gauges::add(stage_.gauges.finished, 1);
   if (counted_) gauges::add(stage_.gauges.counted, 1);
   if (ending_ == ending::granted) return;
-  if (counted_) gauges::add(stage_.gauges.awaited, -1);
   if (awaits_key()) end_wait(at);
   if (!has_started()) failed_at_ = at;
   // The end of the run stopped its retries, so it was neither refused nor out of time.

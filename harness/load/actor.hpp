@@ -20,6 +20,10 @@
 #include "harness/stats/random.hpp"
 #include "harness/workload.hpp"
 
+namespace lockmark {
+struct late_grant;
+}
+
 namespace lockmark::run {
 
 // State shared by all actors of one worker. Everything must outlive the actors.
@@ -58,6 +62,8 @@ struct stage {
   void count_failure(counter how, attempt_class of, duration response, bool early) const;
   // A wait whose attempt does not count may still be the longest one of the window.
   void note_uncounted(attempt_class of, time_point due, time_point until, bool granted) const;
+  // Whether a call that has been overdue since then is not yet considered hung.
+  bool expects_reply(time_point overdue_since, time_point now) const;
   // The run ends while this arrival is still in the backlog.
   void leave_in_backlog(attempt_class of, time_point due, time_point now) const;
 };
@@ -80,8 +86,11 @@ class actor final : public client {
   plan draw(std::optional<std::uint64_t> arrival = {});
   // Begins an attempt that such a client has run. Only `sent_late` counts as timer lag.
   void begin_planned(const plan& drawn, time_point intended, lateness why, duration sent_late);
-  // Repeats the last attempt, starting now. Only the checkers see it.
-  void begin_uncounted();
+  // The last attempt ended in doubt, but is granted now. It continues as one that only the checkers
+  // see.
+  void begin_late();
+  // Holds and releases such a grant of any earlier attempt. REQUIRES: !in_attempt().
+  task<void> hold_late(late_grant late);
   // That client has given up after a failed try.
   void stop_retrying();
   // Replaces the key and hold time of the attempt just begun with those from a trace.
@@ -114,6 +123,10 @@ class actor final : public client {
   // From now on holds are cut short, so that every lock is released soon.
   void hurry();
   bool in_attempt() const { return phase_ != phase::idle; }
+  // Whether the attempt's outcome can still depend on other clients.
+  bool is_undecided() const {
+    return in_attempt() && (ending_ != ending::granted || plan_.writes || is_late());
+  }
   // The time by which the current driver call has to end; max: none.
   time_point due() const { return in_attempt() ? due_ : time_point::max(); }
 
@@ -165,6 +178,9 @@ class actor final : public client {
   time_point current_time() const {
     return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
   }
+  bool is_late() const { return late_expiry_ != time_point::max(); }
+  bool uses_guard(time_point now) const;
+  void begin_late(time_point asked);
   bool has_started() const { return phase_ == phase::started; }
   bool is_holding() const { return gauged_ == gauged::in_flight_and_holding; }
   bool awaits_key() const { return awaited_ == awaited::key; }
@@ -277,6 +293,7 @@ class actor final : public client {
   time_point intended_, sent_, asked_, granted_, release_sent_, finished_, in_pool_since_;
   time_point failed_at_;  // when the wait ended without a grant, before any key was released
   time_point due_ = time_point::max();
+  time_point late_expiry_ = time_point::max();  // the earliest one, if the grant is late
 };
 
 }  // namespace lockmark::run

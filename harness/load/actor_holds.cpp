@@ -19,9 +19,10 @@ void actor::take_key(const grant& g) {
   gauged_ = gauged::in_flight_and_holding;
   held_key& taken = held_.emplace_back(
       held_key{plan_.key, step_, g.token, stage_.where.turn(), 0, g.valid_until});
-  const bool reads = stage_.guard != nullptr && !must_stop(granted_);
+  const bool reads = uses_guard(granted_);
   check::event e = event_of(check::event_kind::granted, granted_, g.token);
   e.guarded = reads;
+  e.early = is_late() && (granted_ >= late_expiry_ || stage_.lock_has.has(feature::shared));
   e.exclude(g.pipe.count());
   stage_.log.note(logged_, e);
   promise(taken, granted_);
@@ -95,6 +96,11 @@ bool actor::must_stop(time_point now) const {
   return stage_.job.holder != config::holder_kind::careless && has_lost_lock(now);
 }
 
+// A late grant may have expired on its way.
+bool actor::uses_guard(time_point now) const {
+  return stage_.guard != nullptr && !is_late() && !must_stop(now);
+}
+
 time_point actor::first_lease_end() const {
   if (held_.empty()) return time_point::max();
   return std::ranges::min(held_, {}, &held_key::lease_ends).lease_ends;
@@ -134,7 +140,7 @@ void actor::end_holds(time_point at, bool is_orderly) {
   const bool was_granted = ending_ == ending::granted;
   const bool lacks_a_key = awaits_key();
   if (!was_granted) end_wait(at);
-  const bool writes = was_granted && is_orderly && stage_.guard != nullptr && !must_stop(at);
+  const bool writes = was_granted && is_orderly && uses_guard(at);
   if (was_granted && is_orderly) record(series::hold, at - granted_);
   for (const held_key& each : held_) {
     if (writes) stage_.guard->write(each.key, each.token, each.had_read);
@@ -144,6 +150,12 @@ void actor::end_holds(time_point at, bool is_orderly) {
       cut.token = static_cast<std::uint64_t>(
           to_ns(is_careful ? std::min(asked_, each.lease_ends) : asked_));
       stage_.log.note(logged_, cut);
+    }
+    if (at > late_expiry_) {
+      check::event expiry = event_of(check::event_kind::promised, at, each);
+      expiry.token = static_cast<std::uint64_t>(to_ns(late_expiry_));
+      expiry.early = true;
+      stage_.log.note(logged_, expiry);
     }
     check::event e = event_of(check::event_kind::released, at, each);
     e.lasted = stage_.replayed == nullptr ? stage_.where.turn() != each.turn_of_grant

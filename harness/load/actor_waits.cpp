@@ -1,4 +1,7 @@
 // The part of an actor that records unusual waits: failed, late and uncounted ones.
+#include <algorithm>
+
+#include "harness/external_session.hpp"
 #include "harness/load/actor.hpp"
 #include "harness/load/least_wait.hpp"
 
@@ -25,6 +28,40 @@ void stage::leave_in_backlog(attempt_class of, time_point due, time_point now) c
   } else {
     note_uncounted(of, due, now, false);
   }
+}
+
+bool stage::expects_reply(time_point overdue_since, time_point now) const {
+  if (overdue_since == time_point::min()) return false;
+  const std::int64_t end_ns = window.end_ns.load(std::memory_order_relaxed);
+  if (end_ns != window::never) overdue_since = std::max(overdue_since, from_ns(end_ns));
+  return now < overdue_since + last_chance_to_reply;
+}
+
+void actor::begin_late() {
+  begin_late(sent_);
+}
+
+// The server granted the lock at some time after `asked`, which bounds its expiry.
+void actor::begin_late(time_point asked) {
+  count_overrun(current_time());
+  stage_.note_uncounted(plan_.class_of(), intended_, current_time(), true);
+  reset_attempt(current_time(), lateness::timer);
+  counted_ = false;
+  late_expiry_ = asked + stage_.job.shortest_expiry();
+  ask();
+}
+
+task<void> actor::hold_late(late_grant late) {
+  plan_ = {late.of.key, plan_.hold, plan_.wait, 1, late.of.shared, plan_.operation};
+  logged_.keys = {};
+  intended_ = sent_ = std::min(late.asked, late.of.deadline - plan_.wait);
+  counted_ = stage_.window.contains(to_ns(intended_));
+  begin_late(late.asked);
+  answered(late.granted);
+  co_await hold();
+  const request r = giving_back();
+  gave_back(co_await lock_.release(r));
+  end();
 }
 
 void actor::count_failure(counter how) {

@@ -48,16 +48,23 @@ task<void> cycle_load::run(time_point start, std::function<void(std::exception_p
   replay_.finish();
 }
 
-// Arrivals that were sent already still run.
+time_point cycle_load::decided_until() const {
+  time_point until = replay_.decided_until();
+  if (!stage_.job.arrives_by_rate()) return until;
+  for (const feed& f : feeds_) {
+    if (!f.outbox.empty()) until = std::min(until, f.outbox.front().due);
+  }
+  return std::min(until, schedule_ ? schedule_->next_due() : start_);
+}
+
+// Arrivals that were sent already still run if the window needs any of them.
 void cycle_load::stop() {
   if (std::exchange(stopping_, true)) return;
-  owed_.stop(stage_.where.now(), stage_.job);
-  if (stage_.window.is_paced()) owed_.cancel();
-  if (!stage_.job.arrives_by_rate()) give_order(cycle_order::discard);
+  const bool is_decided = to_ns(decided_until()) >= stage_.window.end_ns.load();
+  if (is_decided || !stage_.job.arrives_by_rate()) give_order(cycle_order::discard);
 }
 
 void cycle_load::hurry() {
-  owed_.cancel();
   replay_.count_skipped_as(counter::in_flight_at_end);
   give_order(cycle_order::hurry);
 }
@@ -72,8 +79,7 @@ void cycle_load::give_order(cycle_order order) {
 bool cycle_load::is_over() const {
   if (!stopping_ || !replay_.is_idle()) return false;
   if (stage_.job.faults.empty() && replay_.expects_late_replies()) return false;
-  const bool owes = schedule_ && owed_.includes(schedule_->next_due());
-  return !owes && std::ranges::all_of(feeds_, [](const feed& f) { return f.outbox.empty(); });
+  return std::ranges::all_of(feeds_, [](const feed& f) { return f.outbox.empty(); });
 }
 
 // Every session reports until all are done, because the replay waits for the slowest.
@@ -101,7 +107,7 @@ task<void> cycle_load::serve(std::size_t session) {
 task<void> cycle_load::exchange(std::size_t session) {
   feed& f = feeds_[session];
   if (stage_.job.arrives_by_rate()) {
-    plan_arrivals();
+    if (!stopping_) plan_arrivals();
   } else if (!stopping_ && stage_.where.now() >= start_) {
     fill_queues(session);
   }
@@ -179,8 +185,7 @@ void cycle_load::plan_arrivals_until(schedule& ahead, time_point horizon) {
     if (!ahead.next) return;
     const pace::arrival next = *ahead.next;
     const time_point due = ahead.next_due();
-    if (due > horizon || !owed_.includes(due)) return;
-    owed_.count_start();
+    if (due > horizon) return;
     const bool is_dropped = replay_.backlog() >= stage_.job.backlog;
     replay_.arrives(due, is_dropped, stage_.mix.class_of(next.number));
     if (!is_dropped) {

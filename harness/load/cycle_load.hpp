@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "harness/load/cycle_replay.hpp"
-#include "harness/load/owed_arrivals.hpp"
 #include "harness/pace/arrivals.hpp"
 
 namespace lockmark::run {
@@ -35,6 +34,8 @@ class cycle_load {
 
   // The time up to which everything has been recorded.
   const time_point& recorded_until() const { return replay_.now(); }
+  // Every attempt that was due before this time has its outcome.
+  time_point decided_until() const;
 
  private:
   struct feed {
@@ -81,7 +82,6 @@ class cycle_load {
 
   // Open loops.
   std::unique_ptr<schedule> schedule_;
-  owed_arrivals owed_;
   time_point discard_at_ = time_point::max();  // when a pause begins
 };
 

@@ -24,6 +24,7 @@ void cycle_replay::arrives(time_point due, bool is_dropped, attempt_class of) {
 void cycle_replay::sent(std::size_t session, const planned_cycle& cycle, time_point at,
                         time_point sendable) {
   waiting_.emplace(cycle.id, waiting_cycle{session, cycle, at, sendable});
+  if (stage_.job.arrives_by_rate()) due_.emplace_hint(due_.end(), cycle.id, cycle.due);
 }
 
 void cycle_replay::add(std::size_t session, cycle_report report) {
@@ -53,7 +54,18 @@ std::size_t cycle_replay::overdue_clients() const {
 }
 
 bool cycle_replay::expects_late_replies() const {
-  return overdue_clients() > 0 && now_ < last_end_ + last_chance_to_reply;
+  return std::ranges::any_of(clients_, [this](const client_state& c) {
+    return c.at == step::overdue && stage_.expects_reply(c.in_doubt_from, now_);
+  });
+}
+
+time_point cycle_replay::decided_until() const {
+  if (expects_late_replies()) return {};
+  time_point until = due_.empty() ? now_ : std::min(now_, due_.begin()->second);
+  for (const client_state& c : clients_) {
+    if (c.who->is_undecided()) until = std::min(until, c.due);
+  }
+  return until;
 }
 
 void cycle_replay::finish() {
@@ -116,6 +128,7 @@ void cycle_replay::apply(client_state& c, const cycle_event& e) {
 // application would have to wake its thread too. Only a cycle that was sent late is our fault.
 void cycle_replay::start(client_state& c, const cycle_event& e) {
   const waiting_cycle found = waiting_.extract(e.value).mapped();
+  due_.erase(e.value);
   const planned_cycle& cycle = found.cycle;
   const bool is_open = stage_.job.arrives_by_rate();
   const time_point after_thinking = c.free_at ? *c.free_at + cycle.think : now_;
@@ -125,6 +138,7 @@ void cycle_replay::start(client_state& c, const cycle_event& e) {
   c.who->begin_planned({cycle.key, cycle.hold, cycle.wait, 1, cycle.shared, cycle.operation},
                        intended, was_queued ? lateness::queue : lateness::timer,
                        std::max(sent_late, duration{}));
+  c.due = intended;
   c.in_doubt_from = external_reply_limit(c.who->ask());
   c.at = step::acquiring;
   c.has_failed_try = false;
@@ -135,7 +149,7 @@ void cycle_replay::start(client_state& c, const cycle_event& e) {
 // The attempt stays in doubt, but its client now holds the lock, which the checkers must see.
 void cycle_replay::resume_after_late_grant(client_state& c) {
   c.who->count_failed_time(c.lost_until);
-  c.who->begin_uncounted();
+  c.who->begin_late();
   c.at = step::acquiring;
   c.has_failed_try = false;
   ++in_attempt_;
@@ -143,6 +157,7 @@ void cycle_replay::resume_after_late_grant(client_state& c) {
 
 void cycle_replay::skip(std::uint64_t id) {
   const planned_cycle cycle = waiting_.extract(id).mapped().cycle;
+  due_.erase(id);
   ++taken_;
   if (!stage_.job.arrives_by_rate()) return;
   if (skipped_as_ == counter::in_flight_at_end) {
@@ -155,7 +170,6 @@ void cycle_replay::skip(std::uint64_t id) {
 void cycle_replay::leave(client_state& c, step next) {
   c.who->end();
   c.at = next;
-  last_end_ = now_;
   --in_attempt_;
 }
 
@@ -173,6 +187,7 @@ void cycle_replay::abandon(std::size_t session) {
   std::erase_if(waiting_, [&](const auto& entry) {
     if (entry.second.session != session) return false;
     const planned_cycle& cycle = entry.second.cycle;
+    due_.erase(cycle.id);
     stage_.log.may_have_used(cycle.key);
     const bool is_due = stage_.job.arrives_by_rate() && cycle.due <= stage_.where.now();
     if (is_due && stage_.window.contains(to_ns(cycle.due))) {

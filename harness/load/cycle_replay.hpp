@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <unordered_map>
 #include <vector>
@@ -40,6 +41,8 @@ class cycle_replay {
   bool is_idle() const;
   // Some call is in doubt, and it is too early to count it as hung.
   bool expects_late_replies() const;
+  // Every attempt that was due before this time has its outcome.
+  time_point decided_until() const;
   // Counts the remaining arrivals and the clients that hang.
   void finish();
 
@@ -57,6 +60,7 @@ class cycle_replay {
     actor* who = nullptr;
     step at = step::idle;
     bool has_failed_try = false;
+    time_point due;                     // of its latest cycle
     time_point in_doubt_from;           // of the call in progress
     time_point lost_until;              // while overdue: how far its time has been counted
     std::optional<time_point> free_at;  // the end of its previous cycle
@@ -88,11 +92,11 @@ class cycle_replay {
 
   const stage& stage_;
   time_point now_;
-  time_point last_end_;  // of any attempt
   std::vector<client_state> clients_;
   std::vector<time_point> reported_until_;  // by session
   std::vector<pending_event> pending_;
   std::unordered_map<std::uint64_t, waiting_cycle> waiting_;  // sent and not started, by id
+  std::map<std::uint64_t, time_point> due_;                   // of those, in an open loop
   std::deque<arrival> arrivals_;
   std::size_t in_attempt_ = 0;
   std::uint64_t arrived_ = 0;

@@ -82,6 +82,9 @@ struct worker::client_slot {
   actor who;
   signal called;  // open loops: `next` is due, or the run is over
   std::optional<due> next;
+  time_point attempt_due = time_point::max();  // of its current or next attempt; max: none
+  std::optional<late_grant> late;              // to be held as soon as its attempt has ended
+  bool is_running = true;
   std::uint64_t rank;  // the order in which clients get load, with the instances taking turns
 };
 
@@ -106,22 +109,19 @@ void worker::go(time_point start) {
   loop_.post([this, start] {
     start_ = start;
     gone_ = true;
-    may_owe_ = setup_.job.arrives_by_rate() && !setup_.window.is_paced() && !runs_batches();
     go_.set();
   });
 }
 
 void worker::stop() {
-  loop_.post([this] {
-    if (!may_owe_) return stop_clients();
-    owed_.stop(loop_.now(), setup_.job);
-    go_.set();
-  });
+  loop_.post([this] { stop_clients(); });
 }
 
 void worker::stop_clients() {
   stopping_ = true;
   if (batches_) batches_->stop();
+  const std::int64_t end_ns = setup_.window.end_ns.load();
+  std::erase_if(backlog_, [end_ns](const due& waits) { return to_ns(waits.intended) >= end_ns; });
   for (const auto& s : slots_) {
     if (!s->who.in_attempt()) s->who.wake();
     if (!s->next) s->called.set();
@@ -159,7 +159,6 @@ void worker::hurry() {
 }
 
 void worker::hurry_clients() {
-  if (owed_.is_stopped()) stop_clients();
   for (const due& waits : backlog_) {
     stage_.leave_in_backlog(mix_.class_of(waits.what.number), waits.intended, loop_.now());
   }
@@ -203,11 +202,14 @@ task<void> worker::carry_load() {
   if (runs_batches()) {
     clients.spawn(run_batches());
   } else {
+    listen_for_late_grants(&clients);
     for (const auto& s : slots_) clients.spawn(keep_busy(*s));
     if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
   }
   co_await clients.join();
-  if (!has_harmful_faults(setup_.job)) co_await count_hung_clients();
+  co_await count_hung_clients();
+  listen_for_late_grants(nullptr);
+  co_await clients.join();
   over_ = true;
   co_await background.join();
   sent_ = traffic_so_far();
@@ -216,11 +218,58 @@ task<void> worker::carry_load() {
 
 // Of external clients that get a request for each call. cycle_load counts the others.
 task<void> worker::count_hung_clients() {
-  const time_point until = loop_.now() + last_chance_to_reply;
-  while (!failure_ && overdue_clients_of(sessions_) > 0 && loop_.now() < until) {
-    co_await loop_.sleep_for(publish_every);
+  while (!failure_ && expects_late_replies()) co_await loop_.sleep_for(publish_every);
+  if (failure_ || has_harmful_faults(setup_.job)) co_return;
+  recorder_.errors().hung_clients += overdue_clients_of(sessions_);
+}
+
+bool worker::expects_late_replies() const {
+  return std::ranges::any_of(sessions_, [this](const auto& s) {
+    const auto* const external = dynamic_cast<const external_session*>(s.get());
+    return external != nullptr && stage_.expects_reply(external->overdue_since(), loop_.now());
+  });
+}
+
+// `holds` is for the clients that have already stopped. Null ends the listening.
+void worker::listen_for_late_grants(scope* holds) {
+  for (std::size_t n = 0; n < sessions_.size(); ++n) {
+    auto* const external = dynamic_cast<external_session*>(sessions_[n].get());
+    if (external == nullptr) continue;
+    external->on_late_grant = nullptr;
+    if (holds == nullptr) continue;
+    external->on_late_grant = [this, holds, n](const late_grant& late) {
+      pass_late_grant(*slots_[(n * setup_.job.clients) + late.of.client], late, *holds);
+    };
   }
-  if (!failure_) recorder_.errors().hung_clients += overdue_clients_of(sessions_);
+}
+
+// The attempt stays in doubt, but its client now holds the lock, which the checkers must see.
+void worker::pass_late_grant(client_slot& s, const late_grant& late, scope& holds) {
+  s.late = late;
+  if (!s.is_running) return holds.spawn(keep_busy(s));
+  if (s.who.in_attempt()) return;
+  s.who.wake();
+  s.called.set();
+}
+
+task<void> worker::hold_late_grant(client_slot& s) {
+  const late_grant late = *s.late;
+  s.late.reset();
+  const time_point next_due = std::exchange(s.attempt_due, late.asked);
+  co_await s.who.hold_late(late);
+  s.attempt_due = next_due;
+}
+
+// Returns when the next attempt can start, which a late grant may delay.
+task<time_point> worker::pause_until(client_slot& s, time_point intended) {
+  s.attempt_due = intended;
+  while (!stopping_) {
+    if (!s.late) co_await s.who.pause_until(intended);
+    if (!s.late) break;
+    co_await hold_late_grant(s);
+    intended = std::max(intended, s.who.finished_at());
+  }
+  co_return intended;
 }
 
 bool worker::runs_batches() const {
@@ -378,16 +427,19 @@ traffic worker::traffic_so_far() const {
 
 // A client's whole life. Never throws, so that joining the clients waits for all of them.
 task<void> worker::keep_busy(client_slot& s) {
+  s.is_running = true;
   try {
     if (setup_.job.arrives_by_rate()) {
       co_await serve(s);
     } else {
       co_await closed_loop(s);
     }
+    if (s.late) co_await hold_late_grant(s);
   } catch (...) {
     s.who.give_up();
     fail(std::current_exception());
   }
+  s.is_running = false;
 }
 
 task<void> worker::call_clients() {
@@ -410,15 +462,19 @@ task<void> worker::closed_loop(client_slot& s) {
       intended = co_await wait_for_stage(s, intended);
       if (stopping_) break;
     }
+    if (s.late) {
+      intended = co_await pause_until(s, intended);
+      continue;
+    }
     const std::uint64_t turn = loop_.turn();
+    s.attempt_due = intended;
     s.who.begin(intended, lateness::timer);
     co_await setup_.what.attempt(s.who);
     s.who.end();
-    intended = s.who.finished_at();
+    intended = s.attempt_due = s.who.finished_at();
     if (stopping_) break;
     if (thinks) {
-      intended += s.who.think();
-      co_await s.who.pause_until(intended);
+      intended = co_await pause_until(s, intended + s.who.think());
     } else if (turn == loop_.turn()) {
       co_await loop_.yield();  // nothing in this attempt had to wait: let the others run
     }
@@ -430,8 +486,8 @@ task<time_point> worker::wait_for_stage(client_slot& s, time_point ready) {
   const time_point origin = start_ + setup_.job.warmup;
   const time_point active =
       origin + stages_.next_active(s.rank, ready - origin).value_or(config::longest_duration);
-  if (active > ready) co_await s.who.pause_until(active);
-  co_return active;
+  if (active <= ready) co_return active;
+  co_return co_await pause_until(s, active);
 }
 
 // Calls a client for every arrival of the schedule, at its intended time and never earlier.
@@ -444,22 +500,19 @@ task<void> worker::dispatch() {
   std::uint64_t arrivals = 0;
   for (auto next = plan.next(); next && !stopping_;) {
     if (is_paced) follow_speed(playing, next->due);
-    const time_point intended = playing.time_of(next->due);
-    if (!owed_.includes(intended)) break;
+    const time_point intended = next_arrival_ = playing.time_of(next->due);
     if (const time_point now = loop_.now(); intended > now) {
       const time_point until = is_paced ? std::min(intended, now + speed_check_every) : intended;
       go_.clear();
       co_await go_.wait_until(until);
-      if (stopping_ || until < intended || !owed_.includes(intended)) continue;
+      if (stopping_ || until < intended) continue;
     } else if (++arrivals % arrivals_per_turn == 0) {
       co_await loop_.yield();
     }
     assign(intended, *next);
-    owed_.count_start();
     next = plan.next();
   }
-  may_owe_ = false;
-  if (std::exchange(owed_, {}).is_stopped()) stop_clients();
+  next_arrival_ = time_point::max();
 }
 
 // A pause drops the backlog, so that an overload does not carry over into the next rate.
@@ -478,6 +531,7 @@ void worker::assign(time_point intended, const pace::arrival& what) {
     client_slot* const free = idle_.front();
     idle_.pop_front();
     free->next = due{intended, lateness::timer, what};
+    free->attempt_due = intended;
     free->called.set();
   } else if (backlog_.size() < setup_.job.backlog) {
     backlog_.push_back({intended, lateness::queue, what});
@@ -489,20 +543,26 @@ void worker::assign(time_point intended, const pace::arrival& what) {
 // Waits to be called; after an attempt it takes the oldest arrival from the backlog.
 task<void> worker::serve(client_slot& s) {
   while (true) {
-    if (!s.next) {
+    if (s.late) {
+      std::erase(idle_, &s);
+      co_await hold_late_grant(s);
+      if (s.next) continue;
+    } else if (s.next) {
+      const due first = *s.next;
+      co_await make_attempts(s, first);
+      s.next.reset();
+    } else {
       if (stopping_) co_return;
       co_await s.called.wait();
       continue;
     }
-    const due first = *s.next;
-    co_await make_attempts(s, first);
-    s.next.reset();
     if (!backlog_.empty()) {
       s.next = backlog_.front();
       backlog_.pop_front();
     } else {
       idle_.push_back(&s);
     }
+    s.attempt_due = s.next ? s.next->intended : time_point::max();
   }
 }
 
@@ -514,8 +574,7 @@ task<void> worker::make_attempts(client_slot& s, due first) {
   s.who.end();
   if (setup_.job.loop != config::loop_kind::partly_open) co_return;
   for (std::uint64_t cycle = 1; cycle < setup_.job.cycles && !stopping_; ++cycle) {
-    const time_point intended = s.who.finished_at() + s.who.think();
-    co_await s.who.pause_until(intended);
+    const time_point intended = co_await pause_until(s, s.who.finished_at() + s.who.think());
     if (stopping_) break;
     s.who.begin(intended, lateness::timer);
     co_await setup_.what.attempt(s.who);
@@ -611,7 +670,24 @@ time_point worker::recorded_until() const {
   return batches_ ? batches_->recorded_until() : loop_.now();
 }
 
+// The due time of the oldest attempt that has no outcome yet, whether it has started or not. An
+// overdue call may still be granted, and only competing clients can show whether that was safe.
+time_point worker::decided_until() const {
+  if (batches_) return batches_->decided_until();
+  if (expects_late_replies()) return {};
+  time_point until = std::min(loop_.now(), next_arrival_);
+  if (!backlog_.empty()) until = std::min(until, backlog_.front().intended);
+  for (const auto& s : slots_) {
+    if (s->late) return {};
+    if (!s->who.in_attempt() || s->who.is_undecided()) until = std::min(until, s->attempt_due);
+  }
+  return until;
+}
+
 void worker::publish(time_point now) {
+  if (setup_.window.is_paced() || to_ns(now) >= setup_.window.end_ns.load()) {
+    gauges_.decided_ns.store(to_ns(decided_until()), std::memory_order_relaxed);
+  }
   journal_.publish(to_ns(now));
   gauges_.busy_ns.store(thread_cpu_ns(), std::memory_order_relaxed);
 }

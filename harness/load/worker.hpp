@@ -14,7 +14,6 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/load/actor.hpp"
-#include "harness/load/owed_arrivals.hpp"
 #include "harness/pace/arrivals.hpp"
 
 namespace lockmark::run {
@@ -103,6 +102,11 @@ class worker {
   void reset();
   task<void> carry_load();
   task<void> count_hung_clients();
+  bool expects_late_replies() const;
+  void listen_for_late_grants(scope* holds);
+  void pass_late_grant(client_slot& s, const late_grant& late, scope& holds);
+  task<void> hold_late_grant(client_slot& s);
+  task<time_point> pause_until(client_slot& s, time_point intended);
   bool runs_batches() const;
   task<void> run_batches();
   task<void> close_sessions();
@@ -122,6 +126,7 @@ class worker {
   void stop_clients();
   void hurry_clients();
   time_point recorded_until() const;
+  time_point decided_until() const;
   void publish(time_point now);
   void end_interval(time_point now);
   void record_visits(time_point now);
@@ -161,8 +166,7 @@ class worker {
   bool closing_ = false;
   bool looked_stuck_ = false;
   bool stopping_ = false;
-  bool may_owe_ = false;  // dispatch() has arrivals with fixed times left
-  owed_arrivals owed_;
+  time_point next_arrival_ = time_point::max();  // that dispatch() has not assigned yet
   bool over_ = false;  // no client is running; heartbeat and tick may end
   std::atomic<bool> ready_{false};
   std::atomic<bool> quiet_{false};

@@ -36,7 +36,7 @@ history_checker::history_checker(const shape& s, const window& w)
       unserved_(std::make_unique<check::unserved_log>(
           keys_, check::unserved_log::shape{s.clients, s.steps, s.holders, s.retry_pause_ns,
                                             s.hides_retries, s.clients_per_instance})),
-      exclusion_(keys_, s.clocks, s.holders),
+      exclusion_(keys_, s.clocks, s.holders, check::exclusion::usually_kept, s.expiry_ns),
       exposure_(keys_, s.clients, s.competitors, s.holders),
       tokens_(s.lock_has.has(feature::fencing_token) ? s.keys : 1, s.clients,
               s.mixes_readers ? 0 : s.holders, s.clocks),
@@ -328,7 +328,7 @@ void history_checker::report(const attempt& a, std::int64_t took_ns, bool grante
   exposure_.granted(e);
   exclusion_.granted(e);
   waits_.granted(e, weight_of(e));
-  if (shape_.lock_has.has(feature::fencing_token)) tokens_.granted(e);
+  if (shape_.lock_has.has(feature::fencing_token) && !e.early) tokens_.granted(e);
   const check::handoff h = handoffs_.granted(e);
   check_grant(e);
   if (h.kind == check::handoff_kind::orphaned) {

@@ -112,6 +112,7 @@ class history_checker {
     std::int64_t retry_pause_ns = 0;     // these two as in unserved_log
     bool hides_retries = false;
     std::int64_t lease_ns = INT64_MAX;
+    std::int64_t expiry_ns = 0;  // config::job::shortest_expiry()
     bool guards_rows = false;
   };
   history_checker(const shape& s, const window& w);

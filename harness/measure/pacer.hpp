@@ -40,6 +40,8 @@ class pacer {
   // the checker cannot keep up, they are later and out of order.
   virtual void see(const finished_attempt& attempt) = 0;
   virtual void see(const interval& measured, std::int64_t at_ns) = 0;
+  // Called before rate(): every attempt that was due before this time has its outcome.
+  virtual void see_decided(std::int64_t /*until_ns*/) {}
 };
 
 }  // namespace lockmark::run

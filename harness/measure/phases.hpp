@@ -52,7 +52,9 @@ struct alignas(64) gauges {
   std::atomic<std::int64_t> failed_ns{0};   // when an attempt last ended unanswered
   std::atomic<std::int64_t> busy_ns{0};     // CPU time of the worker's thread
   std::atomic<std::int64_t> connected{0};   // clients whose sessions are open
-  std::atomic<std::int64_t> awaited{0};     // counted attempts that are still without an outcome
+  // Every attempt that was due before this time has its outcome. Kept up to date only after the
+  // window, and in a paced run.
+  std::atomic<std::int64_t> decided_ns{0};
 
   static void add(std::atomic<std::int64_t>& gauge, std::int64_t by) {
     gauge.store(gauge.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);

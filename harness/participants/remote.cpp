@@ -80,7 +80,6 @@ void remote::end(int wait_status) {
   end_history(was_done ? history_.last_ns() : std::max(promised_ns_, expected_ns_));
   block().gauges.in_flight.store(0, std::memory_order_relaxed);
   block().gauges.holding.store(0, std::memory_order_relaxed);
-  block().gauges.awaited.store(0, std::memory_order_relaxed);
 }
 
 std::exception_ptr remote::failure() const {

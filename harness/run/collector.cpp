@@ -172,6 +172,15 @@ std::int64_t collector::latest(std::atomic<std::int64_t> gauges::* which) const 
   return last;
 }
 
+std::int64_t collector::decided_ns() const {
+  std::int64_t earliest = window::never;
+  for (const pool_member* w : workers_) {
+    if (w->gone()) continue;
+    earliest = std::min(earliest, w->gauges().decided_ns.load(std::memory_order_relaxed));
+  }
+  return earliest;
+}
+
 void collector::finish(std::int64_t end_ns) {
   pool_.hold_back(false);
   collect();

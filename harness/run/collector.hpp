@@ -41,6 +41,8 @@ class collector {
 
   std::int64_t sum(std::atomic<std::int64_t> gauges::*which) const;
   std::int64_t latest(std::atomic<std::int64_t> gauges::*which) const;
+  // The earliest gauges::decided_ns of the workers that are still alive.
+  std::int64_t decided_ns() const;
   const std::vector<double>& in_flight_samples() const { return in_flight_samples_; }
   history_checker& history() { return reader_.checker(); }
   // Of the whole intervals so far, including those before the window; their counts are only those

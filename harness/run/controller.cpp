@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/config/operations.hpp"
+#include "harness/external_session.hpp"
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
@@ -300,6 +301,7 @@ bool run_controller::follow_pacer(const result& r) {
   const bool busy = collector_->sum(&gauges::in_flight) != 0 ||
                     collector_->reported_until_ns() < to_ns(planned_until_);
   if (busy || paced_per_s_ > 0) busy_at_ = loop_.now();
+  setup_.pacer->see_decided(collector_->decided_ns() - window_.start_ns.load());
   const auto per_s =
       setup_.pacer->rate(now.count(), !busy && collector_->is_up_to_date(to_ns(busy_at_)));
   if (per_s && *per_s != paced_per_s_) {
@@ -371,7 +373,6 @@ task<void> run_controller::end_window(result& r) {
   pool_.announce();
   co_await wait_until(end, phase::measuring, from_ns(r.window_start_ns));
   faults_.stop();
-  if (!job_.cooldown) pool_.stop();
   r.window_ns = to_ns(end) - r.window_start_ns;
   const host_sample host_after = sample_host();
   // The samples can be further apart than the window is long.
@@ -396,19 +397,33 @@ task<void> run_controller::end_window(result& r) {
         cpu_meter_->stop(loop_.now(), r.self),
         static_cast<std::uint64_t>(collector_->sum(&gauges::granted) - window_began_.grants)};
   }
-  if (job_.cooldown) co_await cool_down(r);
+  co_await cool_down(r);
 }
 
-// If the load ended with the window, the longest waits would be cut short.
-task<void> run_controller::cool_down(const result& r) {
+// A second connection has a wait of its own.
+duration run_controller::longest_attempt() const {
+  return (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
+}
+
+// The load continues until every attempt of the window has its outcome. Without new competitors,
+// the last waiters would all get their turn, and the run would overstate its success rate. A
+// backlog that outlasts the longest attempt is cut off, and counts as unfinished.
+task<void> run_controller::cool_down(result& r) {
   const time_point since = loop_.now();
-  const duration longest = job_.is_standby() ? duration{} : job_.longest_wait();
-  while (r.how == ending::complete && interrupts() == 0 && loop_.now() - since < longest &&
-         collector_->sum(&gauges::awaited) > 0) {
+  const duration longest =
+      longest_attempt() + (setup_.external ? last_chance_to_reply : duration{});
+  // A pacer cools down each of its steps. The waiters of a standby job are meant to go on waiting.
+  const bool has_cooldown = setup_.pacer == nullptr && !job_.is_standby();
+  awake_time cooling(since);
+  bool is_cut_off = false;
+  while (has_cooldown && r.how == ending::complete && !is_cut_off &&
+         collector_->decided_ns() < window_.end_ns.load() && !must_end(r)) {
     co_await next_tick();
     run_tick(phase::draining, since);
+    is_cut_off = cooling.passed(loop_.now()) > longest;
   }
   pool_.stop();
+  if (is_cut_off) pool_.hurry();
 }
 
 // Whether something ends the measurement early; the result says what.
@@ -497,9 +512,7 @@ bool run_controller::enough(time_point now) const {
 task<void> run_controller::drain(result& r) {
   if (window_.end_ns.load() == window::never) co_await end_window(r);
   const time_point since = loop_.now();
-  // A second connection has a wait of its own.
-  const duration patience =
-      (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
+  const duration patience = longest_attempt();
   // An attempt that is hurried still has to finish its acquire and its releases, and its reads and
   // writes.
   const duration last_calls = (job_.writes() ? 8 : 2) *

@@ -1,5 +1,5 @@
 // Takes one run from the first contact with the server to the final clean-up: inspect -> prepare
-// -> probe -> open -> warm up -> measure -> drain -> count -> close -> wipe.
+// -> probe -> open -> warm up -> measure -> cool down -> drain -> count -> close -> wipe.
 //
 // Decides when phases begin and end. If a phase throws or never returns, the later phases still
 // follow: the load ends, the sessions close, the server is wiped, and the measurements count.
@@ -106,7 +106,8 @@ class run_controller {
   void see_interval(const interval& whole, std::int64_t at_ns);
   task<void> wait_until(time_point when, phase now, time_point since);
   task<void> end_window(result& r);
-  task<void> cool_down(const result& r);
+  task<void> cool_down(result& r);
+  duration longest_attempt() const;
   task<void> drain(result& r);
   void hurry_checker(time_point since);
   task<void> finish_checking();

@@ -59,6 +59,7 @@ history_checker::shape shape_of(const checked& what) {
   shape.least_deadlock_ns = std::min(prompt, what.job.shortest_wait() / 2).count();
   shape.retry_pause_ns = std::max(what.job.retry.least, what.job.retry.greatest).count();
   shape.lease_ns = what.job.lease.count();
+  shape.expiry_ns = what.job.shortest_expiry().count();
   shape.guards_rows = what.job.writes() && what.lock.rows == row_place::second_target;
   shape.mixes_readers = what.job.read_share > 0;
   shape.keeps_grants = !what.job.faults.empty();

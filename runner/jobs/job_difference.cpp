@@ -12,8 +12,8 @@ namespace {
 
 // True for keys that say how long and how often to measure, not what.
 bool is_measure(std::string_view key) {
-  constexpr std::array<std::string_view, 7> keys{"warmup", "cooldown", "floor", "probe",
-                                                 "seed",   "lock",     "prefix"};
+  constexpr std::array<std::string_view, 6> keys{"warmup", "floor", "probe",
+                                                 "seed",   "lock",  "prefix"};
   return key.starts_with("stop.") || key.starts_with("options.") ||
          std::ranges::find(keys, key) != keys.end();
 }

@@ -187,16 +187,6 @@ bool uses_file(const gate_plan& plan, const char* key, T config::job::* member) 
          (!plan.resumed_job || *plan.resumed_job.*member == plan.job.draft().*member);
 }
 
-// Both sides must be measured in the same way, and another lockmark may not know this key.
-void add_cooldown(gate_plan& plan) {
-  if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
-  if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front().run).cooldown) return;
-  if (uses_file(plan, "cooldown", &config::job::cooldown)) return;
-  for (gate_side* side : {&plan.baseline, &plan.candidate}) {
-    side->set.insert(side->set.begin(), "cooldown=true");
-  }
-}
-
 // Short blocks have no queues to fill. A candidate must warm up as the stored runs did.
 duration warmup_of(const gate_options& g, const gate_plan& plan) {
   const duration stored_block = plan.stored.empty()
@@ -288,7 +278,6 @@ gate_plan plan_of(const catalogue& known, gate_options& g, const result_index& i
       (plan.baseline.target != g.target() || !g.against.empty())) {
     warn_of_unused_target(config::redacted_argument(g.target()), "on= replaces it on every side");
   }
-  add_cooldown(plan);
   complete_sides(known, g, plan);
   plan.may_cut_blocks = std::ranges::count(g.set, "stop.at_most", key_in) == 0 &&
                         std::ranges::count(plan.candidate.own_set, "stop.at_most", key_in) == 0;

@@ -366,9 +366,6 @@ std::vector<std::string> defaults_of(const table_options& g, const table_line& l
       l.scenario != a_death) {
     set.emplace_back(l.scenario == report::peak_scenario ? "warmup=15s" : "warmup=4s");
   }
-  if (g.scenarios.empty() && !g.full && l.scenario == report::hot_key_scenario) {
-    set.emplace_back("cooldown=true");
-  }
   // With a connection per client, one load thread cannot saturate a Redis server.
   if (g.scenarios.empty() && l.scenario == report::peak_scenario &&
       backend_of(l.lock->name) == "redis") {

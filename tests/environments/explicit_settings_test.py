@@ -21,7 +21,7 @@ COMMON = {
     "load.backlog": "50", "connections": "pool(2)", "prefix": "app:", "keys": "uniform(7)",
     "hold": "2ms", "holder": "careful", "wait": "700ms", "lease": "20s", "renew": "true",
     "retry": "fixed(2ms)", "max_retries": "30", "session_timeout": "9s", "guard": "register",
-    "probe": "false", "warmup": "150ms", "cooldown": "false", "stop.samples": "30",
+    "probe": "false", "warmup": "150ms", "cooldown": "true", "stop.samples": "30",
     "stop.owner_changes": "1", "stop.duration": "600ms", "stop.at_most": "7s",
     "command_timeout": "2s", "give_up_after": "6s", "floor": "20ms", "seed": "7",
 }

@@ -104,7 +104,7 @@ void simulated_pool::kill(std::uint32_t participant) {
   m.in.is_dead = true;
   for (const check::event& e : m.history.ends_at(now_ns)) m.forwarded.note(e);
   m.forwarded.publish(run::window::never);
-  m.levels.in_flight = m.levels.holding = m.levels.awaited = 0;
+  m.levels.in_flight = m.levels.holding = 0;
   deaths_.push_back({participant, 0, now_ns, m.recorder().current().start_ns, true});
 }
 

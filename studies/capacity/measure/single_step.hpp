@@ -19,8 +19,7 @@ class single_step final : public run::pacer {
   std::optional<double> rate(std::int64_t now_ns, bool idle) override {
     constexpr std::int64_t reporting_delay_ns = 700'000'000;
     if (!stopped_ns_) {
-      if (!meter_.is_over(now_ns)) return rate_per_s_;
-      meter_.stop(now_ns);
+      if (meter_.needs_load(now_ns, decided_ns_)) return rate_per_s_;
       stopped_ns_ = now_ns;
     }
     if (now_ns - *stopped_ns_ < reporting_delay_ns + (idle ? 0 : wait_ns_)) return 0;
@@ -31,6 +30,7 @@ class single_step final : public run::pacer {
   void see(const run::interval& measured, std::int64_t at_ns) override {
     meter_.see(measured, at_ns);
   }
+  void see_decided(std::int64_t until_ns) override { decided_ns_ = until_ns; }
 
   const step_meter& meter() const { return meter_; }
 
@@ -38,6 +38,7 @@ class single_step final : public run::pacer {
   double rate_per_s_;
   std::int64_t wait_ns_;
   step_meter meter_;
+  std::int64_t decided_ns_ = INT64_MAX;
   std::optional<std::int64_t> stopped_ns_;
 };
 

@@ -137,7 +137,8 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
 
 bool step_meter::awaits_interval() const {
   constexpr std::int64_t backlog_dropped_ns = 50'000'000;  // after the end of the step
-  if (!intervals_until_ns_ || *intervals_until_ns_ >= stop_ns_ + backlog_dropped_ns) return false;
+  const std::int64_t dropped_ns = load_end_ns_.value_or(stop_ns_) + backlog_dropped_ns;
+  if (!intervals_until_ns_ || *intervals_until_ns_ >= dropped_ns) return false;
   const auto attempts = static_cast<double>(responses_.count() + failed_);
   for (std::size_t i = 0; i < objectives_.size(); ++i) {
     if (static_cast<double>(late_[i]) > objectives_[i].allowed() * attempts) return true;
@@ -157,6 +158,16 @@ bool step_meter::is_over(std::int64_t now_ns) const {
       return true;
   }
   return false;
+}
+
+bool step_meter::needs_load(std::int64_t now_ns, std::int64_t decided_ns) {
+  if (!load_end_ns_) {
+    if (!is_over(now_ns)) return true;
+    stop(now_ns);
+  }
+  load_end_ns_ = now_ns;
+  const bool has_failed = std::cmp_less(complete_parts(), parts_per_step) || is_overloaded();
+  return decided_ns < stop_ns_ && now_ns < stop_ns_ + wait_ns_ && !has_failed;
 }
 
 std::size_t step_meter::complete_parts() const {

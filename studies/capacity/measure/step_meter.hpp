@@ -27,7 +27,11 @@ class step_meter {
 
   // Whether the step is complete, or has so many late attempts that the rest cannot matter.
   bool is_over(std::int64_t now_ns) const;
-  void stop(std::int64_t now_ns) { stop_ns_ = now_ns; }
+  void stop(std::int64_t now_ns) { load_end_ns_ = stop_ns_ = now_ns; }
+  // Stops the step when it is over, and returns whether its rate must still be offered. The load
+  // continues until the step's attempts have their outcomes, unless the step has already failed
+  // by a growing queue or by too many late attempts. `decided_ns` is as in run::pacer.
+  bool needs_load(std::int64_t now_ns, std::int64_t decided_ns);
 
   // Whether the intervals that arrived so far leave out the end of a step with late attempts.
   bool awaits_interval() const;
@@ -58,6 +62,7 @@ class step_meter {
   std::int64_t from_ns_;
   std::int64_t part_ns_;
   std::int64_t stop_ns_;
+  std::optional<std::int64_t> load_end_ns_;  // so far; unset until the step is stopped
   observation seen_;
   std::vector<std::int64_t> late_;  // per objective
   stats::histogram responses_;

@@ -45,8 +45,7 @@ std::optional<double> stepper::rate(std::int64_t now_ns, bool idle) {
     meter_.emplace(step_, now_ns, objectives_, wait_ns_);
   }
   if (!paused_ns_) {
-    if (!meter_->is_over(now_ns)) return step_.rate_per_s;
-    meter_->stop(now_ns);
+    if (meter_->needs_load(now_ns, decided_ns_)) return step_.rate_per_s;
     paused_ns_ = now_ns;
     busy_ns_ = now_ns;
   }

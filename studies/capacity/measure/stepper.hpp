@@ -33,6 +33,7 @@ class stepper final : public run::pacer {
   std::optional<double> rate(std::int64_t now_ns, bool idle) override;
   void see(const run::finished_attempt& attempt) override;
   void see(const run::interval& measured, std::int64_t at_ns) override;
+  void see_decided(std::int64_t until_ns) override { decided_ns_ = until_ns; }
 
  private:
   std::optional<probe> next_step();
@@ -50,6 +51,7 @@ class stepper final : public run::pacer {
   probe step_;
   std::optional<step_meter> meter_;  // empty between steps
   std::int64_t started_ns_ = 0;
+  std::int64_t decided_ns_ = INT64_MAX;
   std::optional<std::int64_t> paused_ns_;
   std::int64_t busy_ns_ = 0;  // when an attempt was last in progress during the pause
 };
