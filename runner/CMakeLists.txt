@@ -18,7 +18,7 @@ lockmark_library(lm_runner OPTIMIZE Og
     jobs/run_names.cpp jobs/short_options.cpp jobs/unused_settings.cpp live/live_report.cpp
     live/series_progress.cpp
     live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
-    saving/junit_names.cpp saving/result_folder.cpp
+    saving/hidden_values.cpp saving/junit_names.cpp saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
     servers/lock_names.cpp servers/machine.cpp servers/resolved_target.cpp
     servers/silent_targets.cpp
@@ -31,7 +31,8 @@ target_include_directories(lm_runner PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generate
 
 lockmark_test(runner_test
   SOURCES console/progress_test.cpp console/wrap_test.cpp execution/exit_status_test.cpp
-    jobs/fault_catalogue_test.cpp jobs/job_difference_test.cpp jobs/real_clients_test.cpp
+    jobs/fault_catalogue_test.cpp jobs/job_difference_test.cpp jobs/public_choices_test.cpp
+    jobs/real_clients_test.cpp
     saving/result_index_test.cpp servers/silent_targets_test.cpp
   USES lm_cli lm_sample_result LABELS unit)
 if(LOCKMARK_AGENTS)

@@ -8,7 +8,6 @@
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/job_file.hpp"
-#include "harness/config/redaction.hpp"
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
@@ -17,6 +16,7 @@
 #include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/next_step.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/saving/junit_names.hpp"
 
 namespace lockmark::cli {
@@ -63,7 +63,7 @@ int runner::conduct(const std::string& suite, const std::string& name,
     return body();
   } catch (const std::exception& e) {
     clear_progress();
-    const std::string error = without_logins(e.what());
+    const std::string error = without_logins(without_trace_contents(e.what()));
     live_.stop_with_error(error);
     if (is_finished_) throw;
     const bool was_interrupted =
@@ -86,7 +86,7 @@ void runner::check(config::job job, const std::string& target) const {
   refuse_hidden(job);
   present_trace(job, given_.output.quiet);
   resolved_target expected;
-  expected.redacted = config::redacted_argument(target);
+  expected.redacted = shown_target(target);
   expected.form = expected_form(target);
   // The URL of a pooler is that of a single server. The driver decides which locks work behind it.
   if (expected.form.ends_with("-pgbouncer")) expected.form.erase(expected.form.find('-'));

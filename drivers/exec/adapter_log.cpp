@@ -39,7 +39,7 @@ void adapter_log::write_lines(std::string_view lines) {
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(line.size() + 1, lines.size()));
-    std::string shown = without_logins(without_secrets(line, secrets_));
+    std::string shown = without_home(without_logins(without_secrets(line, secrets_)));
     const auto secret = find_secret_value(shown);
     if (secret != std::string::npos) shown = shown.substr(0, secret).append(hidden);
     text += fmt::format("[{}] {}\n", source_, shown);

@@ -16,6 +16,7 @@
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -96,8 +97,7 @@ std::vector<std::string> exec_driver::known_secrets(const config::target& server
       echoes_of(what_.has_public_argv ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
   secrets.insert(secrets.end(), echoes.begin(), echoes.end());
   for (const auto& [option, value] : setup_.options) {
-    if (is_secret_option(option, value)) secrets.push_back(value);
-    std::ranges::move(credentials_in(value), std::back_inserter(secrets));
+    secrets.append_range(config::secrets_in_option(option, value));
   }
   return secrets;
 }

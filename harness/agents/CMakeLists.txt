@@ -26,7 +26,7 @@ target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
 lockmark_library(lm_agent_files OPTIMIZE Og
-  SOURCES file_store.cpp memory_file.cpp run_inputs.cpp
+  SOURCES file_store.cpp run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 

@@ -116,9 +116,10 @@ void agent_inputs::download_files() {
       continue;
     }
     const file_listing listing = listing_of(attachment);
-    if (attachment.is_adapter() && !store_.has(listing)) inputs_.has_new_adapter = true;
+    file_store& store = attachment.is_adapter() ? store_.for_adapter(listing) : store_;
+    if (attachment.is_adapter() && !store.has(listing)) inputs_.has_new_adapter = true;
     const std::filesystem::path path =
-        store_.receive(listing, [&](const file_store::chunk_sink& sink) { download(index, sink); });
+        store.receive(listing, [&](const file_store::chunk_sink& sink) { download(index, sink); });
     const auto client = assignment_.options().find("client");
     if (client != assignment_.options().end() && client->second == placeholder(index)) {
       inputs_.adapter_folder = path.parent_path();

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "harness/agents/coordinator_line.hpp"
-#include "harness/agents/memory_file.hpp"
+#include "harness/base/memory_file.hpp"
 
 namespace lockmark::agents {
 

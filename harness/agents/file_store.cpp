@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <array>
 #include <cerrno>
@@ -17,7 +18,14 @@
 namespace lockmark::agents {
 namespace {
 
+constexpr const char* memory_folder = "/dev/shm";
+
 [[noreturn]] void fail_to_store(const std::filesystem::path& path) {
+  if (path.string().starts_with(memory_folder)) {
+    throw std::runtime_error(
+        fmt::format("cannot write {}: {}; give the agent a writable {} with enough space",
+                    path.string(), std::generic_category().message(errno), memory_folder));
+  }
   throw std::runtime_error(
       fmt::format("cannot write {}: {}; set TMPDIR on the agent to a writable folder with enough "
                   "space",
@@ -78,7 +86,8 @@ file_store::~file_store() {
 
 void file_store::create_root() {
   std::error_code unset;
-  const std::filesystem::path parent = std::filesystem::temp_directory_path(unset);
+  const std::filesystem::path parent =
+      parent_.empty() ? std::filesystem::temp_directory_path(unset) : parent_;
   std::string name = std::filesystem::absolute(unset ? "/tmp" : parent) / "lockmark-agent-XXXXXX";
   if (mkdtemp(name.data()) == nullptr) fail_to_store(name);
   root_ = name;
@@ -109,6 +118,19 @@ void file_store::start_cleaner() {
 void file_store::link_to_memory(const std::filesystem::path& path, std::string_view text) {
   create_private_folders(path.parent_path());
   if (symlink(secrets_.emplace_back(text).path().c_str(), path.c_str()) != 0) fail_to_store(path);
+}
+
+// Configuration files come with an adapter's sources, and builds copy them into a cache beside
+// those. Links to memory are therefore not enough, and the whole folder must be in memory.
+// Containers forbid execution there, which only Java does not need.
+file_store& file_store::for_adapter(const file_listing& listing) {
+  struct statvfs facts{};
+  const bool allows_execution =
+      statvfs(memory_folder, &facts) == 0 && (facts.f_flag & (ST_NOEXEC | ST_RDONLY)) == 0;
+  const bool is_java = !listing.files.empty() && listing.files.front().name.ends_with(".java");
+  if (!allows_execution && !is_java) return *this;
+  if (!in_memory_) in_memory_ = std::make_unique<file_store>(memory_folder);
+  return *in_memory_;
 }
 
 std::filesystem::path file_store::new_folder() {

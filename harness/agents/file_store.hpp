@@ -6,13 +6,15 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "harness/agents/memory_file.hpp"
 #include "harness/agents/run_inputs.hpp"
 #include "harness/base/child_process.hpp"
+#include "harness/base/memory_file.hpp"
 
 namespace lockmark::agents {
 
@@ -22,7 +24,8 @@ class file_store {
   // Takes the next bytes of the listing's n-th file.
   using chunk_sink = std::function<void(std::uint32_t file, std::string_view bytes)>;
 
-  file_store() = default;
+  // An empty `parent` stands for TMPDIR.
+  explicit file_store(std::filesystem::path parent = {}) : parent_(std::move(parent)) {}
   // Removes the folder and everything in it.
   ~file_store();
   file_store(const file_store&) = delete;
@@ -32,6 +35,9 @@ class file_store {
 
   // Creates an empty folder with mode 0700.
   std::filesystem::path new_folder();
+
+  // The store for an adapter and its files, which is in memory if the adapter can run there.
+  file_store& for_adapter(const file_listing& listing);
 
   bool has(const file_listing& listing) const { return received_.contains(listing.version); }
   // Returns the path of the listing's first file. Calls `download` unless this version is stored
@@ -45,6 +51,8 @@ class file_store {
   void start_cleaner();
   void link_to_memory(const std::filesystem::path& path, std::string_view text);
 
+  std::filesystem::path parent_;
+  std::unique_ptr<file_store> in_memory_;
   std::filesystem::path root_;  // empty until it is needed
   std::size_t folders_ = 0;
   std::map<std::string, std::filesystem::path> received_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
 #include <functional>
 
 namespace lockmark {
@@ -96,6 +97,13 @@ std::string hide_secrets(std::string_view text, const std::vector<std::string>& 
   return shown;
 }
 
+// Empty if it is unknown or the root folder.
+std::string_view home_folder() {
+  const char* const variable = std::getenv("HOME");
+  const std::string_view home = variable == nullptr ? "" : variable;
+  return home.starts_with('/') ? home.substr(0, home.find_last_not_of('/') + 1) : "";
+}
+
 }  // namespace
 
 bool names_a_secret(std::string_view name) {
@@ -109,11 +117,6 @@ bool names_a_secret(std::string_view name) {
     if (lower.find(word) != std::string::npos) return true;
   }
   return false;
-}
-
-bool is_secret_option(std::string_view name, std::string_view value) {
-  constexpr std::array<std::string_view, 6> switches{"true", "false", "yes", "no", "on", "off"};
-  return names_a_secret(name) && std::ranges::count(switches, value) == 0;
 }
 
 std::string shown_command(std::string_view command) {
@@ -146,6 +149,24 @@ std::string without_logins(std::string_view text) {
     shown.replace(colon + 1, login_end - colon - 1, hidden);
   }
   return shown;
+}
+
+std::string without_home(std::string_view text) {
+  const std::string_view home = home_folder();
+  std::string shown(text);
+  if (home.empty()) return shown;
+  for (auto at = shown.find(home); at != shown.npos; at = shown.find(home, at + 1)) {
+    const std::size_t end = at + home.size();
+    const bool begins_path = at == 0 || shown[at - 1] == '/' || !is_plain(shown.substr(at - 1, 1));
+    const bool is_whole = shown[end] == '/' || !is_plain(shown.substr(end, 1));
+    if (begins_path && is_whole) shown.replace(at, home.size(), "~");
+  }
+  return shown;
+}
+
+std::string with_home(std::string_view path) {
+  const bool is_in_home = (path == "~" || path.starts_with("~/")) && !home_folder().empty();
+  return is_in_home ? std::string(home_folder()).append(path.substr(1)) : std::string(path);
 }
 
 std::size_t find_secret_value(std::string_view text) {

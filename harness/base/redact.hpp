@@ -14,9 +14,6 @@ inline constexpr std::string_view hidden = "***";
 // location of a secret ("password-file", "password-env") is not one.
 bool names_a_secret(std::string_view name);
 
-// The same for a lock's option. A switch such as fencing_tokens=true is not a secret.
-bool is_secret_option(std::string_view name, std::string_view value);
-
 // A user's command, which may contain a secret anywhere: "ssh ***" for any command that begins with
 // ssh, "***" if the first word is not a plain program name. Names of existing files, and launcher
 // words such as "-jar" before them, are shown up to the first other word: "python3 my_lock.py ***".
@@ -27,6 +24,11 @@ bool is_hidden(std::string_view command);
 // "scheme://user:***@host" for every login of a URL in a text. Every @ in a word belongs to the
 // login, since a password may contain characters that should have been escaped.
 std::string without_logins(std::string_view text);
+
+// Writes the user's home folder, whose name is personal, as "~" at the start of each path.
+std::string without_home(std::string_view text);
+// The inverse for one path.
+std::string with_home(std::string_view path);
 
 // The position of the first value that is assigned to a secret's name ("Pwd=..."), or npos.
 std::size_t find_secret_value(std::string_view text);

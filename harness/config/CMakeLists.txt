@@ -2,7 +2,7 @@ lockmark_library(lm_config OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES call.cpp distribution.cpp key_choice.cpp option.cpp parsed.cpp quantity.cpp
     retry_policy.cpp operations.cpp
   COLD_SOURCES access.cpp connections.cpp job.cpp key_load.cpp local_settings.cpp pasted_yaml.cpp
-    redaction.cpp settings.cpp stages.cpp target.cpp target_reader.cpp url.cpp
+    public_value.cpp redaction.cpp settings.cpp stages.cpp target.cpp target_reader.cpp url.cpp
   USES lm_base lm_time lm_schemes lm_faults fmt::fmt yaml-cpp)
 lockmark_test(config_test
   SOURCES

@@ -56,7 +56,9 @@ TEST(access, refuses_contradictory_tls_settings) {
 TEST(access, passes_on_only_the_client_parameters_of_the_scheme) {
   const auto t = parse_target("postgres://h?options=-c%20a%3Db&sslpassword=hunter2");
   EXPECT_EQ(t->client_parameters.at("options"), "-c a=b");
-  EXPECT_EQ(t->redacted(), "postgres://h:5432?options=-c%20a%3Db&sslpassword=***");
+  EXPECT_EQ(t->redacted(), "postgres://h:5432?options=***&sslpassword=***");
+  const std::string_view open = "postgres://h:5432?options=-c%20a%3Doff%20-csearch_path%3Dapp";
+  EXPECT_EQ(parse_target(open)->redacted(), open);
   EXPECT_FALSE(parse_target("mysql://h?options=x"));
 }
 

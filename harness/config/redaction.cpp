@@ -7,8 +7,12 @@
 #include <optional>
 
 #include "harness/base/files.hpp"
+#include "harness/base/glob.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/base/words.hpp"
+#include "harness/config/public_value.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -35,8 +39,19 @@ std::optional<target> target_in(std::string_view text) {
   return *read;
 }
 
-bool is_public_option(std::string_view name, std::string_view value) {
-  return name.starts_with("options.") && !is_secret_option(name, value);
+bool is_switch(std::string_view value) {
+  return is_one_of(value, "true false yes no on off");
+}
+
+// A switch such as options.fencing_tokens=true is not a secret.
+bool is_option_switch(std::string_view key, std::string_view value) {
+  return key.starts_with("options.") && is_switch(value);
+}
+
+// A label shows free text, so more of its names count as secret.
+bool labels_a_secret(std::string_view key, std::string_view value) {
+  return key.starts_with("options.") && !is_public_value(value) &&
+         matches_any("*key *auth*", lower_case(key));
 }
 
 // The key without the name of an operation or a metric. Those names, such as refresh_token, say
@@ -68,8 +83,8 @@ bool is_name_with_version(std::string_view value) {
 
 std::string redacted_value(std::string_view name, std::string_view value) {
   if (names_a_command(name)) return shown_command(value);
-  if (names_a_secret(setting_in(name)) && !is_public_option(name, value))
-    return std::string(hidden);
+  const bool is_secret = names_a_secret(setting_in(name)) && !is_option_switch(name, value);
+  if (is_secret || labels_a_secret(name, value)) return std::string(hidden);
   if (has_file(value) || is_name_with_version(value)) return std::string(value);
   if (const auto target = target_in(value)) return target->redacted();
   // Text that is neither a target nor a plain value may contain a target or a command.
@@ -96,31 +111,97 @@ bool sets_a_variable(std::string_view command) {
   return false;
 }
 
+std::string redacted_option(std::string_view name, std::string_view value) {
+  if (is_public_option(name, value)) return std::string(value);
+  if (name == "command") return shown_command(value);
+  if (name == "client") return has_file(value) ? std::string(value) : without_credentials(value);
+  if (name == "config" && has_file(value)) return std::string(value);
+  const auto target = name == "server" ? target_in(value) : std::nullopt;
+  return target ? target->redacted() : std::string(hidden);
+}
+
+// In "where=user:alice,key=id", the filter's values are data from the trace.
+std::string redacted_columns(std::string_view columns) {
+  std::string shown;
+  std::string item;  // up to its first colon
+  bool is_quoted = false;
+  bool is_hiding = false;
+  for (const char c : columns) {
+    if (c == '"') is_quoted = !is_quoted;
+    if (c == ',' && !is_quoted) {
+      item.clear();
+      is_hiding = false;
+    } else if (c != ' ') {
+      item += c;
+    }
+    if (is_hiding) continue;
+    shown += c;
+    is_hiding = c == ':' && !is_quoted && lower_case(item).starts_with("where=");
+    if (is_hiding) shown += hidden;
+  }
+  return shown;
+}
+
+// `word` follows `option` on a command line, or is its value after an equals sign.
+std::string redacted_value_of(std::string_view option, std::string_view word) {
+  if (option == "--launch") return shown_command(word);
+  if (option == "--columns") return redacted_columns(word);
+  if (option == "--on") return redacted_target(word);
+  return redacted_setting(word);
+}
+
 }  // namespace
 
+bool is_public_option(std::string_view name, std::string_view value) {
+  if (names_a_secret(name)) return value.empty() || is_switch(value);
+  return is_public_value(value) ||
+         (name == "version" && is_name_with_version(fmt::format("library@{}", value)));
+}
+
+std::vector<std::string> secrets_in_option(std::string_view name, const std::string& value) {
+  std::vector<std::string> secrets = credentials_in(value);
+  if (redacted_option(name, value) == hidden) secrets.insert(secrets.begin(), value);
+  return secrets;
+}
+
 job redacted(job whole) {
-  whole.resource_target = redacted_argument(whole.resource_target);
+  whole.resource_target = redacted_target(whole.resource_target);
+  whole.trace_columns = redacted_columns(whole.trace_columns);
   for (auto& [key, text] : whole.faults) {
     if (names_a_command(key)) text = shown_command(text);
   }
-  for (auto& [name, value] : whole.options) {
-    const auto target = parse_target(value);
-    if (is_secret_option(name, value)) {
-      value = hidden;
-    } else if (name == "command") {
-      value = shown_command(value);
-    } else if (!has_file(value)) {
-      value = target ? target->redacted() : without_credentials(value);
-    }
-  }
+  for (auto& [name, value] : whole.options) value = redacted_option(name, value);
   return whole;
 }
 
-std::string hidden_command(const job& read) {
+std::vector<std::string> hidden_keys(const job& read) {
+  std::vector<std::string> keys;
+  if (read.resource_target.contains(hidden)) keys.emplace_back("resource.target");
+  if (read.trace_columns.contains(hidden)) keys.emplace_back("trace.columns");
   for (const auto& [key, text] : read.faults) {
-    if (names_a_command(key) && is_hidden(text)) return "faults." + key;
+    if (names_a_command(key) && is_hidden(text)) keys.push_back("faults." + key);
   }
-  return {};
+  for (const auto& [name, value] : read.options) {
+    if (is_hidden(value) || (name == "server" && value.contains(hidden))) {
+      keys.push_back("options." + name);
+    }
+  }
+  return keys;
+}
+
+std::string redacted_setting(std::string_view setting) {
+  std::string_view key = setting;
+  const std::optional<std::string_view> value = cut_at(key, '=');
+  if (!value) return redacted_argument(setting);
+  if (key == "trace.columns") return fmt::format("{}={}", key, redacted_columns(*value));
+  if (key == "resource.target") return fmt::format("{}={}", key, redacted_target(*value));
+  const bool is_option = key.find_first_of(": @\t\n") == key.npos && take_prefix(key, "options.");
+  return is_option ? fmt::format("options.{}={}", key, redacted_option(key, *value))
+                   : redacted_argument(setting);
+}
+
+std::string redacted_target(std::string_view text) {
+  return text.contains('=') && !target_in(text) ? std::string(hidden) : redacted_argument(text);
 }
 
 std::string redacted_argument(std::string_view word) {
@@ -142,7 +223,7 @@ std::string redacted_argument(std::string_view word) {
   }
   const auto value = word.substr(equals + 1);
   if (find_secret_value(word) == equals + 1 &&
-      !(names_a_secret(key) && is_public_option(key, value)))
+      !(names_a_secret(key) && is_option_switch(key, value)))
     return fmt::format("{}={}", key, hidden);
   const bool nested = key.starts_with("--");
   return std::string(key) + '=' + (nested ? redacted_argument(value) : redacted_value(key, value));
@@ -151,10 +232,25 @@ std::string redacted_argument(std::string_view word) {
 std::vector<std::string> redacted_arguments(const std::vector<std::string>& words) {
   std::vector<std::string> shown;
   bool hiding = false;
+  std::string option;  // the one that the next word belongs to
   for (const std::string& word : words) {
-    hiding = hiding && !word.starts_with("--");
-    shown.push_back(hiding ? std::string(hidden) : redacted_argument(word));
     const std::string name = word.substr(0, word.find('='));
+    if (word.starts_with("--")) {
+      hiding = false;
+      option = name;
+    }
+    if (hiding) {
+      shown.emplace_back(hidden);
+    } else if (word.starts_with("--") && name != word && redacted_argument(name) == name) {
+      const std::string value = word.substr(name.size() + 1);
+      shown.push_back(name + '=');
+      shown.back() += names_a_secret(name) ? std::string(hidden) : redacted_value_of(name, value);
+    } else {
+      shown.push_back(word.starts_with("--") ? redacted_argument(word)
+                                             : redacted_value_of(option, word));
+    }
+    // --on takes several words, and the others one.
+    if (word != option && option != "--on") option.clear();
     const bool is_name =
         (name != word || word.starts_with("--")) && name.find_first_of(".:/") == name.npos;
     hiding = hiding || (is_name && names_a_secret(setting_in(name))) || word == "password" ||

@@ -13,7 +13,8 @@ using testing::Not;
 
 constexpr const char* with_secrets =
     "stop: {duration: 1s}\n"
-    "options: {server: 'redis://u:hunter2@h', password: hunter2, table: locks}\n"
+    "options: {server: 'redis://u:hunter2@h', password: 1234, region: hunter2, kind: fair,"
+    " pause: 5ms, version: 5.0.0-beta.2}\n"
     "faults:\n"
     "  - {do: run, at: 1s, for: 1s, command: mysql -phunter2, undo: PASS=hunter2 fix}\n"
     "  - {do: kill, who: holder, at: 2s}\n";
@@ -34,9 +35,29 @@ TEST(redaction, a_stored_job_can_be_read) {
     }
   }
   EXPECT_EQ(read.options.at("server"), "redis://u:***@h:6379");
-  EXPECT_EQ(read.options.at("table"), "locks");
-  EXPECT_EQ(hidden_command(read), "faults.1.command");
-  EXPECT_EQ(hidden_command(whole), "");
+  EXPECT_EQ(read.options.at("kind"), "fair");
+  EXPECT_EQ(read.options.at("pause"), "5ms");
+  EXPECT_EQ(read.options.at("version"), "5.0.0-beta.2");
+  EXPECT_THAT(hidden_keys(read),
+              testing::ElementsAre("faults.1.command", "faults.1.undo", "options.password",
+                                   "options.region", "options.server"));
+  EXPECT_THAT(hidden_keys(whole), testing::IsEmpty());
+}
+
+TEST(redaction, a_stored_command_line_has_no_free_text) {
+  using words = std::vector<std::string>;
+  const std::pair<words, words> cases[] = {
+      {{"--set", "options.region=hunter2"}, {"--set", "options.region=***"}},
+      {{"--set=options.api-key=hunter2"}, {"--set=options.api-key=***"}},
+      {{"--launch", "sshpass -p hunter2", "a/job.yaml"}, {"--launch", "sshpass ***", "a/job.yaml"}},
+      {{"--launch=sshpass -p hunter2"}, {"--launch=sshpass ***"}},
+      {{"--on", "memory:", "Server=h;Tenant=hunter2"}, {"--on", "memory:", "***"}},
+      {{"--columns", "time=ts:ms, where=\"a:b\":\"hunter,2\"|x,key=@id"},
+       {"--columns", "time=ts:ms, where=\"a:b\":***,key=@id"}}};
+  for (const auto& [given, stored] : cases) EXPECT_EQ(redacted_arguments(given), stored);
+  const words open{"--set", "options.release=del", "--set=options.size=64KiB", "--set",
+                   "options.share=0.5", "--set", "options.fencing_tokens=true"};
+  EXPECT_EQ(redacted_arguments(open), open);
 }
 
 TEST(redaction, words_of_a_command_line) {
@@ -57,6 +78,8 @@ TEST(redaction, words_of_a_command_line) {
       {"commands_per_acquire", "commands_per_acquire"},
       {"faults.1.command ssh hunter2", "***"},
       {"options.fencing_tokens=true", "options.fencing_tokens=true"},
+      {"options.defect=late_grant", "options.defect=late_grant"},
+      {"options.access_key=hunter2", "options.access_key=***"},
       {"options.token_file=/run/token", "options.token_file=/run/token"},
       {"client=redisson@3.45.1", "client=redisson@3.45.1"},
       {"--client=redis-py@5", "--client=redis-py@5"},

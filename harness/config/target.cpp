@@ -2,9 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/config/local_settings.hpp"
+#include "harness/config/public_value.hpp"
 #include "harness/config/scheme.hpp"
 
 namespace lockmark::config {
@@ -69,13 +73,22 @@ std::string shown_authority(const target& t, const part_printer& printer) {
   return text;
 }
 
+// Whether the server settings in "-c NAME=VALUE ..." have no free text but the names of schemas.
+bool has_only_public_settings(std::string_view settings) {
+  return std::ranges::all_of(words_in(settings, " "), [](std::string_view name) {
+    const auto value = cut_at(name, '=');
+    return value ? is_public_value(*value) || name.ends_with("search_path") : name == "-c";
+  });
+}
+
 // Network targets have only known names. Of others, a value is shown only if it is plain text.
 std::string shown_query(const target& t, const part_printer& printer) {
   const std::string_view plain_marks = t.scheme == "local" ? setting_marks : unreserved;
   std::string text;
   for (const auto& [name, value] : t.query) {
     const bool known = !t.hosts.empty() || all_of(value, plain_marks);
-    const bool secret = names_a_secret(name) || !known;
+    const bool secret =
+        names_a_secret(name) || !known || (name == "options" && !has_only_public_settings(value));
     // The file "secret.txt" may well contain the password "secret".
     const bool is_source = !t.hosts.empty() && name == "password-file";
     text += fmt::format("{}{}={}", text.empty() ? '?' : '&',

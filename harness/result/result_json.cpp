@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/redact.hpp"
 #include "harness/config/connections.hpp"
 #include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
@@ -42,6 +43,7 @@ json run_section(const result& r) {
   j["reimplements"] = text(r.reimplements);
   j["target"] = r.target;
   j["arguments"] = r.arguments;
+  if (!r.arguments.empty()) j["arguments"][0] = without_home(r.arguments.front());
   j["seed"] = r.job.seed;
   j["loop"] = config::text_form<config::loop_kind>::print(r.job.loop);
   j["instances"] = r.job.instances;

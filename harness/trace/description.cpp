@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <ranges>
 #include <vector>
 
 #include "harness/trace/display.hpp"
@@ -14,6 +15,15 @@ std::string rounded_duration(duration d) {
   const double ms = std::chrono::duration<double, std::milli>(d).count();
   if (ms < 1000) return fmt::format("{:.4g} ms", ms);
   return ms < 1e6 ? fmt::format("{:.4g} s", ms / 1000) : fmt::format("{:.0f} s", ms / 1000);
+}
+
+std::string hottest_keys_text(const summary& trace) {
+  constexpr std::size_t most_keys = 3;
+  std::vector<std::string> keys;
+  for (const hot_key& key : trace.hottest | std::views::take(most_keys)) {
+    keys.push_back(fmt::format("#{} {}", keys.size() + 1, key.name));
+  }
+  return fmt::format("{}", fmt::join(keys, ", "));
 }
 
 }  // namespace
@@ -32,6 +42,12 @@ std::string describe_skipped(const interpretation& read_as) {
   return fmt::format("skipped {}: {}", counted(total, "row"), fmt::join(reasons, ", "));
 }
 
+summary with_ranks_for_keys(summary trace) {
+  std::size_t rank = 0;
+  for (hot_key& key : trace.hottest) key.name = fmt::format("#{}", ++rank);
+  return trace;
+}
+
 std::string describe_trace(std::string_view file, const summary& trace, std::string_view job_hold) {
   const interpretation& read_as = trace.read_as;
   const std::string skipped = describe_skipped(read_as);
@@ -45,6 +61,7 @@ std::string describe_trace(std::string_view file, const summary& trace, std::str
   add("time", read_as.time);
   add("key", fmt::format("{}; {}{}", read_as.key, trace.keys ? "" : "about ",
                          counted(trace.estimated_keys, "distinct key")));
+  add("hottest", hottest_keys_text(trace));
   add("hold", trace.median_hold
                   ? fmt::format("{}; median {}", read_as.hold, rounded_duration(*trace.median_hold))
                   : fmt::format("none from the file, so the job's hold of {} is used", job_hold));

@@ -13,6 +13,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/password_command.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
 #include "harness/report/rows/read.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
@@ -23,6 +24,7 @@
 #include "runner/next_step.hpp"
 #include "runner/saving/folder_origin.hpp"
 #include "runner/saving/result_folder.hpp"
+#include "studies/gate/bench/gate_side.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -31,7 +33,7 @@ using word_vector = std::vector<std::string>;
 
 constexpr std::string_view unsaved_options = "--out --resume --again --yes";
 constexpr std::string_view options_with_secrets =
-    "--on --set --baseline --candidate --sweep --launch --push";
+    "--on --set --columns --baseline --candidate --sweep --launch --push";
 // These select rows, outputs or machines, so a resumed command may change them. The folder checks
 // that every row still has the same job and target.
 constexpr std::string_view changeable_options =
@@ -60,12 +62,50 @@ std::string key_of(const option_value& option) {
   return option.name == "--set" ? option.value.substr(0, option.value.find('=')) : option.name;
 }
 
+// A target that needs no secret stays as it was typed, so that --resume can use it.
+std::string saved_target(const std::string& target) {
+  return config::redacted_target(target) == hidden ? std::string(hidden) : without_secrets(target);
+}
+
+std::string saved_setting(const std::string& setting) {
+  const std::string shown = config::redacted_setting(setting);
+  if (!shown.contains(hidden)) return setting;
+  const bool is_target = matches_any("options.server=* resource.target=*", setting);
+  return is_target && !shown.ends_with(hidden) ? without_secrets(setting) : shown;
+}
+
+std::string saved_side(const std::string& side) {
+  const auto is_hidden_target = [](const std::string& word) {
+    return word.starts_with("on=") && config::redacted_target(word.substr(3)) == hidden;
+  };
+  if (std::ranges::any_of(words_of(side), is_hidden_target)) return std::string(hidden);
+  if (is_side_without_secrets(side)) return side;
+  const std::string shown = without_secrets(side);
+  const auto has_secret = [](const std::string& word) { return without_secrets(word) != word; };
+  // Only the first key of a side with several words is judged by its name.
+  return shown == side && std::ranges::any_of(words_of(side), has_secret) ? std::string(hidden)
+                                                                          : shown;
+}
+
+// Only an address and a group are saved. A login, a query or another path may have a token.
+std::string saved_push_url(const std::string& url) {
+  const std::string_view address = std::string_view(url).substr(0, url.find("/metrics/job/"));
+  const auto scheme_end = address.find("://");
+  const auto path = address.find('/', scheme_end == address.npos ? 0 : scheme_end + 3);
+  const bool has_path = path != address.npos && path + 1 < address.size();
+  return has_path || url.find_first_of("@?#") != url.npos ? std::string(hidden) : url;
+}
+
 std::string saved_value(const option_value& option) {
   const auto& [name, value, is_flag, is_path] = option;
   if (!matches_any(options_with_secrets, name)) return value;
-  if (key_of(option) == "trace.columns") return value;  // "time=ts:ms,key=@lock" resembles a login
-  if (matches_any("--baseline --candidate", name) && is_side_without_secrets(value)) return value;
-  return name == "--push" ? without_logins(value) : without_secrets(value);
+  if (name == "--set") return saved_setting(value);
+  if (name == "--sweep") return without_secrets(value);
+  if (name == "--push") return saved_push_url(value);
+  if (name == "--on") return saved_target(value);
+  if (matches_any("--baseline --candidate", name)) return saved_side(value);
+  const std::string shown = config::redacted_arguments({name, value}).back();
+  return shown.contains(hidden) ? shown : value;
 }
 
 std::vector<option_value> values_of(const CLI::App& command) {
@@ -132,7 +172,8 @@ void refuse_changes(const std::vector<option_value>& given, const std::vector<op
   for (const option_value& option : given) {
     if (option.name.empty() || matches_any(changeable_options, option.name)) continue;
     const auto is_same = [&option](const option_value& other) {
-      return other.name == option.name && other.value == saved_value(option);
+      return other.name == option.name &&
+             (other.value == option.value || other.value == saved_value(option));
     };
     if (std::ranges::any_of(saved, is_same)) continue;
     throw usage_error(
@@ -161,8 +202,9 @@ std::vector<option_value> remaining_options(std::vector<option_value> saved,
     }
     if (matches_any(options_with_secrets, old.name) &&
         old.value.find(hidden) != std::string::npos) {
-      throw usage_error("--resume: {} {} was saved without its secret; give that option again",
-                        old.name, shell_word(printable(old.value)));
+      throw usage_error(
+          "--resume: {} {} may contain a secret, so it was not saved; give that option again",
+          old.name, shell_word(printable(old.value)));
     }
     kept.push_back(old);
   }

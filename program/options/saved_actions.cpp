@@ -117,7 +117,7 @@ class action_finder {
     if (has_file(client)) add("run the adapter", client);
   }
 
-  // The results quote the keys of a trace. A known one is refused later if it has changed.
+  // Messages quote the rows of a trace. A known one is refused later if it has changed.
   void check_trace(const std::string& file) {
     if (!file.empty() && !known_files_.contains(file)) add("read the trace", file);
   }

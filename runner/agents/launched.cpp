@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <csignal>
 
-#include "harness/agents/memory_file.hpp"
+#include "harness/base/memory_file.hpp"
 #include "harness/base/process.hpp"
 
 namespace lockmark::cli {
@@ -23,7 +23,7 @@ constexpr int look_every_ms = 10;
 launched::launched(std::string name, std::vector<std::string> words,
                    const std::map<std::string, std::string>& environment, const std::string& input)
     : name_(std::move(name)) {
-  const agents::memory_file in(input);  // unlike a pipe, it takes any size without waiting
+  const memory_file in(input);  // unlike a pipe, it takes any size without waiting
   child_options options{
       .program = words.at(0),
       .arguments = {words.begin() + 1, words.end()},

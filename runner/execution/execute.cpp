@@ -12,6 +12,7 @@
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/connections.hpp"
+#include "harness/config/job_file.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/guarding.hpp"
@@ -245,14 +246,12 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
 }
 
 void refuse_hidden(const config::job& job) {
-  if (job.resource_target.find(hidden) != std::string::npos)
-    throw usage_error(
-        "resource.target: its password was redacted when the job was saved; supply it with --set "
-        "resource.target=URL");
-  const std::string key = config::hidden_command(job);
-  if (key.empty()) return;
-  throw usage_error(
-      "{}: the command was redacted when the job was saved; supply it with --set {}=...", key, key);
+  std::vector<std::string> errors;
+  for (const std::string& key : config::hidden_keys(job)) {
+    errors.push_back(fmt::format(
+        "{0}: the value was redacted when the job was saved; supply it with --set {0}=...", key));
+  }
+  if (!errors.empty()) throw usage_error(config::error_list(errors));
 }
 
 void check_for_agents(const resolved_target& where) {

@@ -71,7 +71,7 @@ std::optional<run::result> execute_unsaved(const catalogue& known, resolved_targ
 // usage_error if it does not run there.
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);
 
-// Throws usage_error if the job has a command that was hidden when it was saved.
+// Throws usage_error if the job has a value that was hidden when it was saved.
 void refuse_hidden(const config::job& job);
 
 // Throws usage_error if agents cannot use the target.

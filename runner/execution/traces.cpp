@@ -37,9 +37,14 @@ std::unique_ptr<trace::recording> read_trace(const config::job& job) {
                                             *columns, on_progress);
 }
 
-loaded_trace& load_trace(const config::job& job) {
+// By file and column mapping.
+auto& loaded_traces() {
   static std::map<std::pair<std::string, std::string>, loaded_trace> known;
-  loaded_trace& loaded = known[{job.trace_file, job.trace_columns}];
+  return known;
+}
+
+loaded_trace& load_trace(const config::job& job) {
+  loaded_trace& loaded = loaded_traces()[{job.trace_file, job.trace_columns}];
   if (!loaded.error.empty()) throw usage_error(loaded.error);
   try {
     if (!loaded.recording) loaded.recording = read_trace(job);
@@ -99,7 +104,18 @@ trace::summary attach_trace(config::job& job, bool needs_rows) {
   job.stop_duration =
       job.stop_duration > duration{} ? std::min(job.stop_duration, measured) : measured;
   job.stop_at_most = job.stop_duration;
-  return summary;
+  return trace::with_ranks_for_keys(summary);
+}
+
+std::string without_trace_contents(std::string error) {
+  for (const auto& [name, loaded] : loaded_traces()) {
+    const auto at = error.find(loaded.error);
+    if (loaded.error.empty() || at == std::string::npos) continue;
+    error.replace(at, loaded.error.size(),
+                  fmt::format("the trace {} cannot be read; the command's output has the reason",
+                              trace::displayable(name.first)));
+  }
+  return error;
 }
 
 }  // namespace lockmark::cli

@@ -18,8 +18,12 @@ void present_trace(const config::job& job, bool quiet);
 // The same for a command that makes no run. It also fails if a run could not replay the trace.
 void preview_trace(config::job job);
 
-// Sets the job's keys, rate and length from its trace, and returns the trace's summary. A lock that
-// needs a row for each key gets a smaller key space. Throws usage_error.
+// Sets the job's keys, rate and length from its trace, and returns the trace's summary with ranks
+// in place of its keys. A lock that needs a row for each key gets a smaller key space. Throws
+// usage_error.
 trace::summary attach_trace(config::job& job, bool needs_rows);
+
+// The error as it may be saved. The reason why a trace cannot be read may quote its rows.
+std::string without_trace_contents(std::string error);
 
 }  // namespace lockmark::cli

@@ -53,17 +53,20 @@ void create_signing_key(const path& file) {
   std::filesystem::remove(draft, ignored);
 }
 
-std::string signed_digest(const result_index& index, const path& key_file) {
+std::string keyed_digest(const std::string& text, const path& key_file) {
   const std::string key = readable_text(key_file);
   if (key.size() != 2 * key_bytes) return no_signature;
-  const std::string text = nlohmann::json::array({index.command, index.directory, index.options,
-                                                  index.jobs, index.targets, index.files})
-                               .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
        reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data(), &size);
   return hex_digits(std::span(digest).first(size));
+}
+
+std::string signed_text(const result_index& index) {
+  return nlohmann::json::array({index.command, index.directory, index.options, index.jobs,
+                                index.targets, index.files})
+      .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 // The name of a run folder begins with the UTC time of the run.
@@ -79,10 +82,14 @@ bool was_created_by_its_run(const path& run) {
 
 }  // namespace
 
-std::string signature_of(const result_index& index) {
+std::string private_digest(const std::string& text) {
   const path file = signing_key_file();
   if (!file.empty() && !has_file(file)) create_signing_key(file);
-  return signed_digest(index, file);
+  return keyed_digest(text, file);
+}
+
+std::string signature_of(const result_index& index) {
+  return private_digest(signed_text(index));
 }
 
 bool is_private_to_user(const path& file) {
@@ -103,7 +110,7 @@ bool is_untouched_original(const path& folder, const result_index& index) {
 
 bool is_own_folder(const path& folder, const result_index& index) {
   if (index.signature == no_signature) return is_untouched_original(folder, index);
-  return index.signature == signed_digest(index, signing_key_file());
+  return index.signature == keyed_digest(signed_text(index), signing_key_file());
 }
 
 }  // namespace lockmark::cli

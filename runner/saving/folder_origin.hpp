@@ -14,6 +14,10 @@ namespace lockmark::cli {
 // Creates the key if necessary, and returns no_signature if that fails.
 std::string signature_of(const result_index& index);
 
+// A digest from which nobody can guess `text` without the user's key. Creates the key if necessary,
+// and returns no_signature if that fails.
+std::string private_digest(const std::string& text);
+
 // Whether the user created each run folder at the time in its name, and nobody else can write to
 // the folder or its index. A copy does not keep that time, and no archive can set it.
 bool is_untouched_original(const std::filesystem::path& folder, const result_index& index);

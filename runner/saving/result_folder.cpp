@@ -21,6 +21,7 @@
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/job_difference.hpp"
 #include "runner/saving/folder_origin.hpp"
+#include "runner/saving/hidden_values.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -143,7 +144,12 @@ void result_folder::record(texts_by_name& recorded, const std::string& name,
 }
 
 void result_folder::record_job(const std::string& name, const config::job& job) {
-  record(index_.jobs, name, config::print_job(config::redacted(job)), "the job " + name);
+  const std::string text = config::print_job(config::redacted(job));
+  if (const auto saved = index_.jobs.find(name); saved != index_.jobs.end()) {
+    if (saved->second != text && is_less_redacted(saved->second, job)) saved->second = text;
+  }
+  record(index_.jobs, name, text, "the job " + name);
+  check_hidden_values(index_, is_own_, "the job " + name, hidden_values_of(job));
   record_file(job.trace_file);
   // Runs of earlier releases have no fingerprint, so this is all that --resume can compare.
   const auto adapter = job.options.find("client");
@@ -151,7 +157,13 @@ void result_folder::record_job(const std::string& name, const config::job& job) 
 }
 
 void result_folder::record_target(const std::string& name, const std::string& target) {
-  record(index_.targets, name, config::redacted_argument(target), "the target " + name);
+  const std::string text = shown_target(target);
+  // Earlier releases did not translate a connection string.
+  if (const auto saved = index_.targets.find(name); saved != index_.targets.end()) {
+    if (saved->second == config::redacted_argument(target)) saved->second = text;
+  }
+  record(index_.targets, name, text, "the target " + name);
+  check_hidden_values(index_, is_own_, "the target " + name, hidden_values_of(target));
 }
 
 void result_folder::record_file(const std::string& file) {

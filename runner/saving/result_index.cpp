@@ -5,6 +5,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/json_depth.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/stored/decode.hpp"
 
 namespace lockmark::cli {
@@ -12,7 +13,7 @@ namespace {
 
 using index_json = nlohmann::ordered_json;
 
-constexpr std::string_view index_version = "1.1";
+constexpr std::string_view index_version = "1.2";
 constexpr int deepest_index_value = 16;
 
 }  // namespace
@@ -24,6 +25,7 @@ std::filesystem::path index_file(const std::filesystem::path& folder, std::strin
 std::string index_text(const result_index& index) {
   index_json saved{{"schema_version", index_version}};
   saved.update(stored::encode(index));
+  saved["directory"] = without_home(index.directory);
   return saved.dump(1, ' ', false, index_json::error_handler_t::replace) + "\n";
 }
 
@@ -38,6 +40,7 @@ result_index parse_index(std::string_view text, const std::string& file) {
     if (!version.empty() && !version.starts_with("1."))
       throw usage_error("{}: has a newer format; this version of lockmark reads only 1.x", file);
     index = stored::decode<result_index>(saved);
+    index.directory = with_home(index.directory);
     index.has_only_runs = version.empty();
     if (version.empty() || version == "1.0") {
       index.signature = no_signature;

@@ -51,6 +51,7 @@ struct result_index {
   texts_by_name jobs;                    // resolved, as YAML
   texts_by_name targets;                 // redacted
   texts_by_name files;                   // the SHA-256 of each adapter and trace
+  texts_by_name hidden_values;           // see hidden_values.hpp
   texts_by_name servers;                 // versions, by topology
   texts_by_name clients;                 // versions of external clients
   std::vector<indexed_run> runs;
@@ -58,8 +59,8 @@ struct result_index {
   std::optional<int> exit_status;                                     // set once the command ends
   nlohmann::ordered_json details = nlohmann::ordered_json::object();  // specific to the command
   LOCKMARK_FIELDS(command, started_utc, lockmark_version, git_revision, directory, options,
-                  signature, jobs, targets, files, servers, clients, exit_status, details, failures,
-                  runs)
+                  signature, jobs, targets, files, hidden_values, servers, clients, exit_status,
+                  details, failures, runs)
 
   // Older versions wrote table_runs.json with nothing but the runs.
   bool has_only_runs = false;

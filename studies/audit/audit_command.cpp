@@ -75,12 +75,12 @@ void check_settings(const std::vector<std::string>& set) {
     throw usage_error(
         "--set {}: audit accepts only lock, options.NAME, prefix and connections; see also --lease "
         "and --session-timeout",
-        config::redacted_argument(setting));
+        config::redacted_setting(setting));
   }
 }
 
 std::string rerun_command(const context& c, const audit_options& g, const std::string& target) {
-  std::string command = own_name(c) + " audit";
+  std::string command = without_home(own_name(c)) + " audit";
   const auto add = [&command](std::string_view option, const std::string& value) {
     if (value.empty()) return;
     command += fmt::format(" {} {}", option, shell_word(value));

@@ -10,7 +10,7 @@
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/servers/any_server.hpp"
 
@@ -58,7 +58,7 @@ void add_servers(resolved_target& where, const config::target& server, audit::su
   s.framing = framing::for_scheme(server.scheme);
   s.secrets = exec::secrets_in(s.target, server);
   for (const auto& [name, value] : s.options) {
-    if (is_secret_option(name, value)) s.secrets.push_back(value);
+    s.secrets.append_range(config::secrets_in_option(name, value));
   }
   if (!where.own) return;
   const auto& servers = where.own->servers();

@@ -8,11 +8,14 @@ namespace lockmark::cli {
 
 std::string target_to_rerun(const std::string& given) {
   const auto read = connection_string::translate(given);
-  if (!read) return config::redacted_argument(given);
+  if (!read) return config::redacted_target(given);
   const config::target& whole = read->target;
   const bool is_elsewhere = whole.password_from.rotates() || whole.query.contains("password-env");
   const bool is_open = whole.sentinel_password.empty() && (whole.password.empty() || is_elsewhere);
-  if (is_open && without_credentials(read->url) == read->url) return read->url;
+  const bool has_hidden_parameter = whole.redacted().contains("=***");
+  if (is_open && !has_hidden_parameter && without_credentials(read->url) == read->url) {
+    return read->url;
+  }
   // A URL that names a file or variable for its password needs no placeholder for it.
   std::string shown = whole.redacted();
   constexpr std::string_view placeholder = ":***@";
@@ -23,7 +26,7 @@ std::string target_to_rerun(const std::string& given) {
 
 std::string setting_to_rerun(const std::string& setting) {
   constexpr std::string_view key = "options.command=";
-  std::string shown = config::redacted_argument(setting);
+  std::string shown = config::redacted_setting(setting);
   if (!setting.starts_with(key) || shown.substr(key.size()) == hidden) return shown;
   // Reports leave out the program's folder, which the command needs.
   const std::size_t program = setting.find_first_not_of(' ', key.size());

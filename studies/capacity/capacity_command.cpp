@@ -83,6 +83,7 @@ class capacity_command_run {
     for (capacity_row& row : rows_) {
       all.push_back(prepare_row(context_.known, settings_, row));
       all.back().arguments = context_.arguments;
+      for (std::string& word : all.back().arguments) word = without_home(word);
       studies_.push_back(capacity::study_json(all.back(), {}));
     }
     const std::vector<bool> is_done = reuse_complete_studies();

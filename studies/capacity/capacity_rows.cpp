@@ -6,7 +6,6 @@
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
 #include "harness/config/target.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/traces.hpp"
@@ -14,6 +13,7 @@
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/jobs/unused_settings.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/lock_names.hpp"
 
@@ -75,13 +75,13 @@ capacity::replayed_trace choose_period(config::job& job) {
   }
   job.warmup = {};
   config::job attached = job;
-  attach_trace(attached, false);
+  trace::summary summary = attach_trace(attached, false);
   const trace::row_range range =
       trace::spool_reader(recorded.spool_path()).range(job.trace_from, job.trace_to);
   const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
   return {.file = job.trace_file,
           .spool = recorded.spool_path(),
-          .summary = recorded.summary(),
+          .summary = std::move(summary),
           .from_s = seconds(range.start),
           .to_s = seconds(range.start + range.length),
           .is_users_period = is_users_period,
@@ -111,7 +111,7 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
     if (fitting.empty()) fitting.emplace_back();
     for (const lock_choice& choice : fitting) {
       tested.insert(choice.name);
-      const std::string shown = config::redacted_argument(target);
+      const std::string shown = shown_target(target);
       config::job job = source.resolve(g, {.defaults = choice.settings});
       job.lock = full_lock_name(known, job.lock, target);
       rows.push_back({.target = target,
@@ -169,7 +169,7 @@ capacity::findings prepare_row(const catalogue& known, const capacity::settings&
   std::optional<capacity::replayed_trace> trace;
   if (!row.job.job.trace_file.empty()) trace = choose_period(row.job.job);
   resolved_target expected;
-  expected.redacted = config::redacted_argument(row.target);
+  expected.redacted = shown_target(row.target);
   expected.form = expected.topology = expected_form(row.target);
   named_job job = row.job;
   capacity::subject what = subject_of(known, expected, job);

@@ -13,12 +13,12 @@
 #include "drivers/backends.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
 #include "runner/clients/client_features.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/jobs/unused_settings.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/servers/any_server.hpp"
 #include "workloads/fault_catalogue.hpp"
 
@@ -53,7 +53,7 @@ std::vector<fault_target> fault_targets(const fault_request& wanted) {
   std::vector<fault_target> all;
   for (const std::string& given : wanted.targets) {
     const std::string target = target_for(given, has_only_own_clients(wanted));
-    fault_target t{config::redacted_argument(target), target, expected_form(target)};
+    fault_target t{shown_target(target), target, expected_form(target)};
     if (t.is_local()) t.name = local_name_of(target.substr(target.find(':') + 1));
     if (t.is_local()) t.topology = local::kind_of(t.name);
     all.push_back(std::move(t));

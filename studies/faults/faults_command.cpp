@@ -8,10 +8,10 @@
 #include "harness/base/files.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/servers/lock_names.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/faults/fault_selection.hpp"
@@ -85,7 +85,7 @@ void check_trials(const catalogue& known, const fault_request& g,
     tested.insert(t.plan.job.lock);
     if (t.plan.repetition > 0) continue;
     runs.folder().record_job(t.plan.row, t.plan.job);
-    runs.folder().record_target(config::redacted_argument(t.target), t.target);
+    runs.folder().record_target(shown_target(t.target), t.target);
     try {
       if (!can_run) runs.check(t.plan.job, t.target);
       can_run = true;

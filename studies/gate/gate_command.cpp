@@ -22,6 +22,7 @@
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/jobs/unused_settings.hpp"
 #include "runner/saved_command.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/saving/junit_names.hpp"
 #include "runner/servers/lock_names.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
@@ -321,7 +322,7 @@ void label_hidden_sides(gate_options& g, const gate_plan& plan, result_index& in
   for (const gate_side* side : {&plan.baseline, &plan.candidate}) {
     if (side->target != g.target()) {
       options.push_back(
-          fmt::format("--{}=on={}", side->name, config::redacted_argument(side->target)));
+          fmt::format("--{}=on={}", side->name, shown_target(side->target)));
     }
     if (!side->own.empty()) options.push_back(fmt::format("--{}={}", side->name, side->own));
   }

@@ -10,10 +10,10 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/redaction.hpp"
 #include "harness/config/target.hpp"
 #include "runner/execution/resource.hpp"
 #include "runner/jobs/lock_patterns.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"
 #include "studies/table/table_record.hpp"
@@ -230,7 +230,7 @@ std::vector<named_target> read_targets(const table_options& g) {
       std::string& name = all.back().name;
       // URLs that differ only in their login or query need their full text as a name.
       const auto first = std::ranges::find(all, name, &named_target::name);
-      if (first->target != all.back().target) name = config::redacted_argument(text);
+      if (first->target != all.back().target) name = shown_target(text);
       if (!wanted(g, name)) warn_of_unused_target(name, "--topologies excludes it");
     }
   } else if (g.targets_file.empty() && !g.database.empty() && !g.full && g.preset.empty() &&

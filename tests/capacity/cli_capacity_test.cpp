@@ -218,7 +218,7 @@ TEST(capacity, reports_the_headroom_of_a_trace) {
   const auto trace = nlohmann::json::parse(e.out).at("trace");
   EXPECT_NEAR(trace.at("rate_per_s").get<double>(), 20, 0.1);
   EXPECT_THAT(trace.at("headroom").at("value").get<double>(), testing::AllOf(Ge(4), Lt(10.5)));
-  EXPECT_EQ(trace.at("hottest_keys").at(0).at("name"), "order-0");
+  EXPECT_EQ(trace.at("hottest_keys").at(0).at("name"), "#1");
 }
 
 }  // namespace

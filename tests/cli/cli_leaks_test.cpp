@@ -147,7 +147,7 @@ TEST_F(leaks, of_runs_and_reports) {
   // The stored job can be read, and the error states why it cannot be run.
   const ended again = run(dir_.path(), {"run", first + "/job.yaml", "--on", "memory:"});
   EXPECT_EQ(again.status, 2);
-  EXPECT_THAT(again.err, HasSubstr("faults.1.command: the command was redacted"));
+  EXPECT_THAT(again.err, HasSubstr("faults.1.command: the value was redacted"));
   expect_private();
 }
 

@@ -35,7 +35,7 @@ TEST(trace_replay, sends_every_row_and_leaves_the_real_keys_alone) {
   const auto r =
       result_of_run({"--trace", dir / "trace.csv", "--speed", "100", "--on", redis.target()});
   EXPECT_EQ(r["trace"]["rows"], 100);
-  EXPECT_EQ(r["trace"]["hottest_keys"][0]["name"], "order:1");
+  EXPECT_EQ(r["trace"]["hottest_keys"][0]["name"], "#1");
   EXPECT_EQ(r["durations"]["hold"]["count"], 100);
   EXPECT_GE(r["durations"]["hold"]["p50_ns"].get<double>(), 2e6);
   EXPECT_EQ(output_of({"redis-cli", "-p", port, "KEYS", "*"}, dir.path()), "order:1\n");

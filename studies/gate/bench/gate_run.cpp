@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <csignal>
+#include <optional>
 #include <sstream>
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/process.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/memory_file.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "runner/clients/client_check.hpp"
@@ -68,13 +70,13 @@ std::string without_defaults(const config::job& job) {
 
 }  // namespace
 
-// Assignments that contain a user's command or another secret go into a job file: arguments can be
-// read by every user of the machine. The folder is removed with the object.
+// Assignments that may contain a secret go into a job file in memory, because arguments can be read
+// by every user of the machine. A link gives it the job's name, and is removed with the object.
 class private_job {
  public:
   private_job(const gate_run_request& e, const std::vector<std::string>& set)
       : job_(e.job), set_(set) {
-    const auto is_open = [](const auto& text) { return config::redacted_argument(text) == text; };
+    const auto is_open = [](const auto& text) { return config::redacted_setting(text) == text; };
     if (std::ranges::all_of(set, is_open)) return;
     const job_template source(e.job);
     const named_job whole{source.name(), source.resolve({}, {.defaults = set})};
@@ -84,7 +86,7 @@ class private_job {
     const auto stem = whole.name.substr(whole.name.rfind('/') + 1);
     job_ = (folder_ / fmt::format("{}.yaml", stem)).string();
     set_.clear();
-    write_whole_file(job_, without_defaults(whole.job));
+    std::filesystem::create_symlink(text_.emplace(without_defaults(whole.job)).path(), job_);
   }
   private_job(const private_job&) = delete;
   private_job& operator=(const private_job&) = delete;
@@ -100,6 +102,7 @@ class private_job {
   std::string job_;
   std::vector<std::string> set_;
   std::filesystem::path folder_;
+  std::optional<memory_file> text_;
 };
 
 namespace {

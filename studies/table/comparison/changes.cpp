@@ -5,15 +5,28 @@
 #include <map>
 #include <string>
 
+#include "harness/base/strings.hpp"
+#include "harness/config/redaction.hpp"
+
 namespace lockmark::report {
 namespace {
 
 // From the strictest to the loosest.
 constexpr int match_levels = 3;
 
+// Tables of earlier releases also have the free text in an adapter's options.
+std::string saved_options_text(const row& r) {
+  std::string text;
+  for (const std::string& item : words_in(options_text(r), "[], ")) {
+    text += config::redacted_setting("options." + item) + " ";
+  }
+  return text;
+}
+
 std::vector<std::string> match_key(row r, int level) {
   r.shown_name.clear();
-  std::vector<std::string> key{r.scenario, r.sweep, r.lock, options_text(r)};
+  std::vector<std::string> key{r.scenario, r.sweep, r.lock,
+                               level == 0 ? options_text(r) : saved_options_text(r)};
   if (r.is_own_client() || level == 0) key.push_back(name_of_lock(r));
   if (level == 0) key.push_back(r.client_source());
   if (level <= 1) key.push_back(r.topology);

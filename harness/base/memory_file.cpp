@@ -1,4 +1,4 @@
-#include "harness/agents/memory_file.hpp"
+#include "harness/base/memory_file.hpp"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -9,7 +9,7 @@
 #include <string>
 #include <system_error>
 
-namespace lockmark::agents {
+namespace lockmark {
 namespace {
 
 [[noreturn]] void fail_to_keep() {
@@ -38,4 +38,4 @@ std::filesystem::path memory_file::path() const {
   return std::filesystem::canonical("/proc/self") / "fd" / std::to_string(file_.get());
 }
 
-}  // namespace lockmark::agents
+}  // namespace lockmark

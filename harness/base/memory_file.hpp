@@ -6,7 +6,7 @@
 
 #include "harness/unique_fd.hpp"
 
-namespace lockmark::agents {
+namespace lockmark {
 
 // It is a regular file with mode 0600, as client libraries require of keys and password files.
 // Failures throw std::runtime_error.
@@ -24,4 +24,4 @@ class memory_file {
   unique_fd file_;
 };
 
-}  // namespace lockmark::agents
+}  // namespace lockmark
