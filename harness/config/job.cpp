@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/config/call.hpp"
 #include "harness/config/connections.hpp"
 #include "harness/config/job_file.hpp"
 #include "harness/config/load_limits.hpp"
@@ -184,11 +186,17 @@ void find_resource_misfits(const job& j, std::vector<misfit>& all) {
 }
 
 // The reader of a group stops at its first error, so it is asked again without that key. A key that
-// is missing then may be the one that was misspelled.
+// is missing then may be the one that was misspelled. An operation does not exist without its
+// weight, so its other keys are removed too.
 void find_group_misfits(job j, std::map<std::string, std::string> job::* group,
                         std::optional<misfit> (*find)(const job&), std::vector<misfit>& all) {
   for (bool is_first = true; const std::optional<misfit> found = find(j); is_first = false) {
-    const bool was_given = (j.*group).erase(found->key.substr(found->key.find('.') + 1)) > 0;
+    const std::string key = found->key.substr(found->key.find('.') + 1);
+    const bool was_given = (j.*group).erase(key) > 0;
+    if (key.ends_with(".weight")) {
+      const std::string operation = key.substr(0, key.rfind('.') + 1);
+      std::erase_if(j.*group, [&](const auto& s) { return s.first.starts_with(operation); });
+    }
     if (was_given || is_first) all.push_back(*found);
     if (!was_given) return;
   }
@@ -239,6 +247,28 @@ bool is_job_template(std::string_view key, bool reused) {
          });
 }
 
+// Every release has saved these keys with each job. They belong to different kinds of loop, so a
+// job that a person writes does not have them all.
+bool is_saved_job(const std::vector<setting>& settings) {
+  return std::ranges::all_of(
+      std::array{"load.loop", "load.threads", "load.rate", "load.cycles", "load.think",
+                 "load.backlog", "stop.owner_changes", "give_up_after", "floor"},
+      [&](const char* key) { return std::ranges::contains(settings, key, &setting::key); });
+}
+
+// hotspot(KEYS, 1, 0.9) has one hot key, but up to 1.0.0 it was the saved form of "all keys are
+// hot". Operations keep their settings as text, so both meanings get an unambiguous spelling here.
+setting with_explicit_hot_keys(setting given, bool is_saved) {
+  const auto split =
+      matches_any("keys operations.*.keys", given.key) ? split_call(given.text) : std::nullopt;
+  if (!split || !split->is("hotspot", 3) || split->arguments[2].ends_with('%')) return given;
+  const auto typed = parse_key_choice(given.text);
+  if (!typed || !typed->hot_keys_as_count || typed->hot_count() != 1) return given;
+  given.text = is_saved ? fmt::format("hotspot({}, 100%, {})", typed->keys, split->arguments[2])
+                        : print_key_choice(*typed);
+  return given;
+}
+
 // Returns the key that was set.
 std::string apply_assignment(job& target, std::string_view assignment) {
   const auto equals = assignment.find('=');
@@ -251,7 +281,7 @@ std::string apply_assignment(job& target, std::string_view assignment) {
   }
   const setting given{std::string{assignment.substr(0, equals)},
                       std::string{assignment.substr(equals + 1)}, setting::form::text, 0};
-  if (const auto wrong = apply(the_options(), target, given)) {
+  if (const auto wrong = apply(the_options(), target, with_explicit_hot_keys(given, false))) {
     throw config_error(fmt::format("--set {}: {}", given.key, wrong->sentence));
   }
   return given.key;
@@ -351,7 +381,7 @@ option_table<job> workload_keys() {
     declare_group("operations", &job::operations,
                   "named kinds of attempt, such as {checkout: {weight: 9, hold: 5ms}}; each needs "
                   "a weight, and can set keys, key_set, keys_per_attempt, key_order, hold and "
-                  "wait"),
+                  "wait; a job can have up to 16"),
     declare("holder", &job::holder, "careless",
             "whether a holder stops working (careful) or continues (careless) once its lease may "
             "have expired or its session is lost"),
@@ -484,7 +514,10 @@ std::string error_list(const std::vector<std::string>& errors) {
 }
 
 job_file::job_file(const std::string& yaml, std::string name) : name_(std::move(name)) {
-  for (const setting& given : read_settings(yaml, name_, {.is_template = is_job_template})) {
+  const std::vector<setting> all = read_settings(yaml, name_, {.is_template = is_job_template});
+  const bool is_saved = is_saved_job(all);
+  for (const setting& written : all) {
+    const setting given = with_explicit_hot_keys(written, is_saved);
     const std::string place = fmt::format("{}:{}: ", name_, given.line);
     if (const auto wrong = apply(the_options(), draft_, given)) {
       errors_.push_back(fmt::format("{}{}: {}", place, given.key, wrong->sentence));

@@ -48,14 +48,12 @@ parsed<key_choice> parse_zipf(const call& split, std::uint64_t keys) {
   return key_choice{key_choice::shape::zipf, keys, *exponent, 0, 0};
 }
 
-// A whole number above 1 counts the hot keys. A 1 is the fraction "all keys", as it has always
-// been, unless the share is a percentage.
+// A whole number above 0 counts the hot keys.
 parsed<key_choice> parse_hotspot(const call& split, std::uint64_t keys) {
   const auto hot_share = parse_fraction(split.arguments[2]);
   if (!hot_share) return hot_share.error();
   const auto count = parse_count(split.arguments[1]);
-  if (count && *count <= keys &&
-      (*count > 1 || (*count == 1 && split.arguments[2].ends_with('%')))) {
+  if (count && *count >= 1 && *count <= keys) {
     return key_choice{.kind = key_choice::shape::hotspot,
                       .keys = keys,
                       .hot_keys = static_cast<double>(*count) / static_cast<double>(keys),
@@ -112,6 +110,8 @@ std::string print_key_choice(const key_choice& value) {
         return fmt::format("hotspot({}, {}, {})", value.keys, value.hot_count(),
                            percentage(value.hot_share));
       }
+      if (value.hot_keys == 1)
+        return fmt::format("hotspot({}, 100%, {})", value.keys, value.hot_share);
       return fmt::format("hotspot({}, {}, {})", value.keys, value.hot_keys, value.hot_share);
   }
   return "one";

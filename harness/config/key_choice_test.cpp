@@ -24,7 +24,7 @@ std::vector<double> shares(const char* text, std::uint64_t clients) {
 TEST(key_choice, survives_the_round_trip) {
   for (const char* text :
        {"one", "own", "uniform(100)", "zipf(1000, 0.99)", "hotspot(1000, 0.1, 0.9)",
-        "hotspot(1000000, 5, 10%)", "hotspot(1000, 1, 0.125%)", "hotspot(1000, 1, 0.5)"}) {
+        "hotspot(1000000, 5, 10%)", "hotspot(1000, 1, 0.125%)", "hotspot(1000, 100%, 0.5)"}) {
     const auto read = parse_key_choice(text);
     ASSERT_TRUE(read) << text << ": " << read.error().sentence;
     EXPECT_EQ(print_key_choice(*read), text);
@@ -97,7 +97,7 @@ TEST(key_choice, zipf_has_the_right_shares) {
 TEST(key_choice, samples_stay_in_range) {
   for (const char* text :
        {"uniform(1)", "uniform(50000000)", "zipf(1, 0.99)", "zipf(2, 10)", "zipf(50000000, 0.5)",
-        "zipf(50000000, 10)", "hotspot(3, 0, 0.5)", "hotspot(3, 1, 0.5)"}) {
+        "zipf(50000000, 10)", "hotspot(3, 0, 0.5)", "hotspot(3, 100%, 0.5)"}) {
     const key_choice choice = *parse_key_choice(text);
     const key_sampler sampler{choice, 1};
     test_random random{3};
@@ -114,7 +114,8 @@ TEST(key_choice, hotspot_takes_a_count_a_fraction_or_a_percentage) {
   const std::pair<const char*, std::uint64_t> cases[] = {
       {"hotspot(1000000, 5, 10%)", 5},  {"hotspot(2000000000, 7, 0.1)", 7},
       {"hotspot(1000, 1, 10 %)", 1},    {"hotspot(1000, 1%, 10%)", 10},
-      {"hotspot(1000, 0.01, 0.1)", 10}, {"hotspot(1000, 1, 0.1)", 1000}};
+      {"hotspot(1000, 0.01, 0.1)", 10}, {"hotspot(1000, 1, 0.1)", 1},
+      {"hotspot(1000, 1.0, 0.1)", 1000}};
   for (const auto& [text, hot] : cases) {
     const auto read = parse_key_choice(text);
     ASSERT_TRUE(read) << text;

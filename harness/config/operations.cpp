@@ -163,12 +163,14 @@ std::uint32_t most_keys_per_attempt(const job& mixed) {
 std::optional<misfit> find_attempt_misfit(const job& checked) {
   std::vector<operation> all;
   if (auto wrong = read_operations(checked, all)) return wrong;
-  const std::string first = "operations." + all.front().name + ".weight";
   if (all.size() > max_operations) {
-    return misfit{first, fmt::format("a job can have at most {} operations", max_operations)};
+    return misfit{"operations",
+                  fmt::format("the job has {} operations, but the limit is {}; merge similar ones",
+                              all.size(), max_operations)};
   }
   if (!checked.operations.empty() && !checked.trace_file.empty()) {
-    return misfit{first, "cannot be combined with a trace, which gives each request its key"};
+    return misfit{"operations",
+                  "cannot be combined with a trace, which gives each request its key"};
   }
   place_keys(all, checked.clients_in_all());
   for (const operation& o : all) {

@@ -1,6 +1,5 @@
 #include "harness/config/pasted_yaml.hpp"
 
-#include <algorithm>
 #include <sstream>
 
 namespace lockmark::config {
@@ -32,7 +31,9 @@ void append_repaired_line(std::string_view line, std::string& out) {
 
 std::string repair_pasted_yaml(std::string yaml) {
   if (yaml.find('\0') != yaml.npos) return yaml;  // UTF-16 or UTF-32, which yaml-cpp decodes
-  if (yaml.find('\n') == yaml.npos) std::ranges::replace(yaml, '\r', '\n');
+  for (std::size_t at = yaml.find('\r'); at != yaml.npos; at = yaml.find('\r', at + 1)) {
+    if (yaml[at + 1] != '\n') yaml[at] = '\n';
+  }
   const bool fenced = yaml.find("```") == yaml.find_first_not_of("\r\n");
   std::string repaired;
   std::istringstream lines(yaml);

@@ -7,6 +7,8 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/config/pasted_yaml.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -41,10 +43,12 @@ bool names_a_job(const std::string& word) {
 }
 
 std::string idea_of(const std::string& yaml) {
-  std::istringstream lines(yaml);
+  std::string_view content = yaml;
+  take_prefix(content, "\xef\xbb\xbf");
+  std::istringstream lines(config::repair_pasted_yaml(std::string(content)));
   std::string text;
   for (std::string line; std::getline(lines, line) && line.starts_with("# ");) {
-    text += fmt::format("{}{}", text.empty() ? "" : " ", line.substr(2));
+    text += fmt::format("{}{}", text.empty() ? "" : " ", trimmed(line.substr(2)));
     const auto end = text.find_first_of("?.");
     if (end != text.npos) return text.substr(0, end + 1);
   }
