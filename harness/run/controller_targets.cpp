@@ -92,14 +92,14 @@ task<description> run_controller::prepare(run_target& t, result& r) {
     if (t.named(e.what()) == e.what()) throw;
     throw usage_error(t.named(e.what()));
   }
-  if (&t != &targets_.front()) {
-    if (auto few = judge_shared_descriptors(job_, setup_.behind)) found.push_back(std::move(*few));
-  }
-  if (has_proxies) {
-    // The proxy process runs lockmark's own program, and inherits its limit.
-    auto few = judge_proxies(t.data.connections(t.load), descriptor_limit());
-    if (few) found.push_back(std::move(*few));
-  }
+  // Only the first error is reported, so the larger need of descriptors must come first.
+  const auto add_shortage = [&found](std::optional<finding> few) {
+    const auto smaller = std::ranges::find(found, client_limit::of_this_machine, &finding::exceeds);
+    if (few) found.insert(smaller, std::move(*few));
+  };
+  if (targets_.size() > 1) add_shortage(judge_shared_descriptors(job_, setup_.behind));
+  // The proxy process runs lockmark's own program, and inherits its limit.
+  if (has_proxies) add_shortage(judge_proxies(t.data.connections(t.load), descriptor_limit()));
   if (std::ranges::none_of(found, &finding::fatal)) co_await t.keeper.first_round();
   found.push_back({false, t.keeper.marker_warning()});
   found.push_back({false, t.keeper.quota_warning()});

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <limits>
 
+#include "harness/base/descriptors.hpp"
 #include "harness/base/process.hpp"
 #include "harness/config/key_load.hpp"
 #include "harness/config/operations.hpp"
@@ -166,16 +167,12 @@ demand demand_on_resource(const config::job& job, std::string_view lock_url,
 }
 
 std::optional<finding> judge_shared_descriptors(const config::job& job, const driver& lock) {
-  constexpr std::uint64_t others = 64;  // files, loops, pipes
   const std::uint64_t wanted =
       lock.connections(demand_of(job)) + job.instances * row_connections(job);
-  if (wanted + others <= descriptor_limit()) return std::nullopt;
-  return finding{.fatal = true,
-                 .sentence = fmt::format(
-                     "the lock and the rows need {} connections, but this process can "
-                     "open only {} files: raise the limit (ulimit -n) or use fewer clients",
-                     wanted, descriptor_limit()),
-                 .exceeds = client_limit::of_this_machine};
+  const auto shortage =
+      descriptor_shortage("the lock and the rows need", wanted, descriptor_limit());
+  if (!shortage) return std::nullopt;
+  return finding{.fatal = true, .sentence = *shortage, .exceeds = client_limit::of_this_machine};
 }
 
 }  // namespace lockmark::run

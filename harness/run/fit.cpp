@@ -155,8 +155,8 @@ std::optional<finding> judge_proxies(std::uint64_t connections, std::uint64_t li
       true,
       fmt::format(
           "the fault injection proxies need {} file descriptors (two for each of {} connections), "
-          "but the limit is {}; raise the limit (ulimit -Hn) or use fewer clients",
-          needed, connections, limit),
+          "but the limit is {}; raise it with ulimit -n {} or use fewer clients",
+          needed, connections, limit, needed),
       false, client_limit::of_this_machine};
 }
 

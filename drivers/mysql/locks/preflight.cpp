@@ -1,7 +1,6 @@
 // Problems of the server that would spoil a run: connection limits, quotas, timeouts, and settings
 // that change the meaning of a lock.
 #include <fmt/core.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -13,6 +12,8 @@
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/sql/options.hpp"
+#include "harness/base/descriptors.hpp"
+#include "harness/base/process.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -178,14 +179,9 @@ void run_check::look_at_balancer(std::size_t servers) {
 }
 
 void run_check::look_at_descriptors() {
-  constexpr std::uint64_t others = 64;  // files, loops, pipes
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
-  if (wanted_here() + others <= limit.rlim_cur) return;
-  stop(
-      fmt::format("the run needs {} connections, but this process can open only {} files: raise "
-                  "the limit (ulimit -n) or use fewer clients",
-                  wanted_here(), limit.rlim_cur));
+  const auto shortage = descriptor_shortage("the run needs", wanted_here(), descriptor_limit());
+  if (!shortage) return;
+  stop(*shortage);
   found.back().exceeds = client_limit::of_this_machine;
 }
 

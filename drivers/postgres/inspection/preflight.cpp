@@ -1,9 +1,11 @@
 #include "drivers/postgres/inspection/preflight.hpp"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <algorithm>
+
+#include "harness/base/descriptors.hpp"
+#include "harness/base/process.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -64,17 +66,9 @@ void check_connections(run_check& check, bool pooled) {
 }
 
 void check_descriptors(run_check& check) {
-  constexpr std::uint64_t others = 64;  // files, loops, pipes
-  const std::uint64_t wanted = check.load.clients_in_all();
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
-  if (wanted + others <= limit.rlim_cur) return;
-  check.found.push_back(
-      {true,
-       fmt::format("the run needs {} connections, but this process can open only {} files: "
-                   "raise the limit (ulimit -n) or use fewer clients",
-                   wanted, limit.rlim_cur),
-       false, client_limit::of_this_machine});
+  const auto shortage =
+      descriptor_shortage("the run needs", check.load.clients_in_all(), descriptor_limit());
+  if (shortage) check.found.push_back({true, *shortage, false, client_limit::of_this_machine});
 }
 
 void check_timeout(run_check& check, std::string_view name, std::string_view phase,

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "harness/base/descriptors.hpp"
+
 namespace lockmark::redis {
 namespace {
 
@@ -117,14 +119,9 @@ std::optional<finding> judge_crowd(std::string_view server, const crowd& c) {
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t wanted, std::uint64_t limit) {
-  constexpr std::uint64_t others = 64;  // files, loops, pipes
-  if (wanted <= limit && wanted + others <= limit) return std::nullopt;
-  return finding{
-      .fatal = true,
-      .sentence = fmt::format("the run needs {} connections, but this process can open only {} "
-                              "files: raise the limit (ulimit -n) or use fewer clients",
-                              wanted, limit),
-      .exceeds = client_limit::of_this_machine};
+  const auto shortage = descriptor_shortage("the run needs", wanted, limit);
+  if (!shortage) return std::nullopt;
+  return finding{.fatal = true, .sentence = *shortage, .exceeds = client_limit::of_this_machine};
 }
 
 std::optional<finding> judge_eviction(std::string_view server, std::string_view policy,

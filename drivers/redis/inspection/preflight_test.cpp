@@ -33,7 +33,7 @@ TEST(redis_preflight, counts_descriptors) {
   const auto f = judge_descriptors(1000, 1024);
   ASSERT_TRUE(f);
   EXPECT_TRUE(f->fatal);
-  EXPECT_NE(f->sentence.find("ulimit -n"), std::string::npos);
+  EXPECT_NE(f->sentence.find("ulimit -n 1064 "), std::string::npos);
 }
 
 // Eviction matters only if memory is limited.
