@@ -2,8 +2,8 @@ find_library(LOCKMARK_CSV csv REQUIRED)
 lockmark_library(lm_trace OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES coarse_times.cpp columns.cpp csv_layout.cpp csv_records.cpp csv_splitter.cpp
     digit_groups.cpp display.cpp input.cpp json_flattener.cpp json_records.cpp key_census.cpp
-    monitor_rows.cpp pairing.cpp record_file.cpp recording.cpp row_parser.cpp rows.cpp sample.cpp
-    spool.cpp values.cpp vocabulary.cpp
+    key_groups.cpp monitor_line.cpp monitor_rows.cpp pairing.cpp record_file.cpp recording.cpp
+    row_parser.cpp rows.cpp sample.cpp script_effects.cpp spool.cpp values.cpp vocabulary.cpp
   COLD_SOURCES choose_events.cpp choose_hold.cpp choose_key.cpp choose_marks.cpp choose_time.cpp
     column_search.cpp description.cpp mapping.cpp
   USES lm_config fmt::fmt nlohmann_json::nlohmann_json ZLIB::ZLIB ${LOCKMARK_CSV})

@@ -96,7 +96,15 @@ void line_reader::decode() {
 }
 
 bool line_reader::read_more() {
+  const bool has_many_lines = number_ - last_request_line_ > max_lines_without_request;
+  if (has_many_lines || bytes_since_request_ > max_bytes_without_request) {
+    fail(last_request_line_ + 1,
+         fmt::format("found no request in the next {}; check that it is the right file, or remove "
+                     "the unrelated lines",
+                     has_many_lines ? counted(max_lines_without_request, "line") : "1 GiB"));
+  }
   const std::string more = source_();
+  bytes_since_request_ += more.size();
   raw_ += more;
   decode();
   return !more.empty();

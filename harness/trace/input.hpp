@@ -21,6 +21,10 @@ class line_reader {
  public:
   static constexpr std::size_t max_line_bytes = std::size_t{1} << 20U;
 
+  // A small compressed file can expand to gigabytes that contain no request.
+  static constexpr std::uint64_t max_lines_without_request = 10'000'000;
+  static constexpr std::uint64_t max_bytes_without_request = std::uint64_t{1} << 30U;
+
   // `name` identifies the file in errors.
   line_reader(byte_source source, std::string name);
 
@@ -33,6 +37,12 @@ class line_reader {
   std::uint64_t number() const { return number_; }
   // Whether a line ending followed the last line or piece.
   bool line_ended() const { return line_ended_; }
+
+  // Restarts the count for the two limits above. Reading throws usage_error beyond them.
+  void note_request() {
+    last_request_line_ = number_;
+    bytes_since_request_ = 0;
+  }
 
   // Returns at least this much of the unread text, unless the file ends first.
   std::string_view peek(std::size_t bytes);
@@ -57,6 +67,8 @@ class line_reader {
   bool after_cr_ = false;
   bool line_ended_ = true;
   std::uint64_t number_ = 0;
+  std::uint64_t last_request_line_ = 0;
+  std::uint64_t bytes_since_request_ = 0;
 };
 
 }  // namespace lockmark::trace

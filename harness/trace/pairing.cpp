@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <deque>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -158,27 +159,15 @@ class attempt_pairing {
   attempt_pairing(reading& file, const request_sink& sink) : file_(&file), queue_(file, sink) {}
 
   void add(const lock_event& e) {
-    auto held = holders_.find(e.key);
-    if (held != holders_.end() && held->second.has_ended(e)) {
-      queue_[held->second.request].now = request_state::done;
-      holders_.erase(held);
-      held = holders_.end();
-    }
-    holder* const current = held == holders_.end() ? nullptr : &held->second;
+    if (file_->ignored_groups.contains(e.group))
+      return file_->skip("a command on keys that are never released like locks", e.line);
     const auto kind = static_cast<row_kind>(e.kind);
-    if (kind == row_kind::attempt) {
-      attempt(e, current);
-    } else if (current == nullptr) {
-      file_->skip("a command on a key that is not locked", e.line);
-    } else if (e.owner != 0 && e.owner != current->owner) {
-      if (kind == row_kind::release) current->is_doubtful = true;
-      file_->skip("a command with another owner's token", e.line);
-    } else if (kind == row_kind::release) {
-      queue_.release(current->request, duration{e.time_ns - current->since_ns});
-      holders_.erase(held);
+    if (kind == row_kind::renewal || kind == row_kind::release) {
+      change_hold(e);
     } else {
-      current->expires_ns = expiry_of(e);
-      file_->skip("a renewal", e.line);
+      end_if_expired(holders_, e.key, e);
+      end_if_expired(sharers_, combined_id(e.key, e.owner), e);
+      attempt(e);
     }
     pass_on(false);
   }
@@ -193,14 +182,49 @@ class attempt_pairing {
     std::int64_t expires_ns = 0;
     // Another owner released the key, so it may have held the key since before the recording.
     bool is_doubtful = false;
-
-    bool has_ended(const lock_event& e) const {
-      return e.time_ns > expires_ns && static_cast<row_kind>(e.kind) == row_kind::attempt;
-    }
+    // The ids in waiters_ of those that a script refused. They may sleep until the release.
+    std::set<std::uint64_t> refused{};
   };
+  using holder_map = std::unordered_map<std::uint64_t, holder>;
 
   static std::int64_t expiry_of(const lock_event& e) {
     return e.lease_ms == 0 ? INT64_MAX : e.time_ns + (std::int64_t{e.lease_ms} * 1'000'000);
+  }
+
+  static holder* find_holder(holder_map& in, std::uint64_t id) {
+    const auto found = in.find(id);
+    return found == in.end() ? nullptr : &found->second;
+  }
+
+  void end_if_expired(holder_map& in, std::uint64_t id, const lock_event& e) {
+    const holder* const held = find_holder(in, id);
+    if (held == nullptr || e.time_ns <= held->expires_ns) return;
+    queue_[held->request].now = request_state::done;
+    in.erase(id);
+  }
+
+  void change_hold(const lock_event& e) {
+    const bool is_release = static_cast<row_kind>(e.kind) == row_kind::release;
+    const bool is_sharer = sharers_.contains(combined_id(e.key, e.owner));
+    holder_map& in = is_sharer ? sharers_ : holders_;
+    const std::uint64_t id = is_sharer ? combined_id(e.key, e.owner) : e.key;
+    holder* const current = find_holder(in, id);
+    if (current == nullptr) {
+      file_->skip("a command on a key that is not locked", e.line);
+    } else if (e.owner != 0 && e.owner != current->owner) {
+      if (is_release) current->is_doubtful = true;
+      file_->skip("a command with another owner's token", e.line);
+    } else if (is_release) {
+      queue_.release(current->request, duration{e.time_ns - current->since_ns});
+      for (const std::uint64_t refused : current->refused) {
+        const auto waiter = waiters_.find(refused);
+        if (waiter != waiters_.end()) queue_[waiter->second].latest_ns = e.time_ns;
+      }
+      in.erase(id);
+    } else {
+      current->expires_ns = expiry_of(e);
+      file_->skip("a renewal", e.line);
+    }
   }
 
   // The request that this attempt repeats. A client that was silent for long has given up.
@@ -216,10 +240,25 @@ class attempt_pairing {
     return std::nullopt;
   }
 
-  void attempt(const lock_event& e, const holder* current) {
+  // The hold that this attempt enters again, if any. An attempt without a client comes from a
+  // script that lets the owner in.
+  holder* reentered_by(const lock_event& e, holder* current) {
+    const auto kind = static_cast<row_kind>(e.kind);
+    if (kind != row_kind::grant && (kind != row_kind::attempt || e.client != 0)) return nullptr;
+    if (current != nullptr && current->owner == e.owner) return current;
+    return find_holder(sharers_, combined_id(e.key, e.owner));
+  }
+
+  void attempt(const lock_event& e) {
+    const auto kind = static_cast<row_kind>(e.kind);
+    holder* const current = find_holder(holders_, e.key);
+    if (holder* const outer = reentered_by(e, current)) {
+      outer->expires_ns = expiry_of(e);
+      return file_->skip("a reentrant acquire", e.line);
+    }
     std::optional<std::uint64_t> number = take_waiter(e);
-    const bool is_retry_of_holder =
-        current != nullptr && current->is_doubtful && current->owner == e.owner;
+    const bool is_retry_of_holder = kind == row_kind::attempt && current != nullptr &&
+                                    current->is_doubtful && current->owner == e.owner;
     if (is_retry_of_holder) {
       if (number) queue_[*number].now = request_state::failed;
       number = current->request;
@@ -227,14 +266,21 @@ class attempt_pairing {
     if (number) file_->skip("a retry of a failed attempt", e.line);
     const std::uint64_t request = number ? *number : queue_.add(e, request_state::waiting);
     queue_[request].latest_ns = e.time_ns;
-    if (current != nullptr && !is_retry_of_holder) {
+    if (kind == row_kind::refusal ||
+        (kind == row_kind::attempt && current != nullptr && !is_retry_of_holder)) {
       // Some applications store the same value in every lock. Only the client tells them apart.
-      const std::uint32_t who = e.owner == current->owner ? e.client : e.owner;
+      const bool has_own_token = e.owner != 0 && (current == nullptr || e.owner != current->owner);
+      const std::uint32_t who = has_own_token ? e.owner : e.client;
       queue_[request].first.owner = who;
       waiters_[combined_id(e.key, who)] = request;
+      if (kind == row_kind::refusal && current != nullptr)
+        current->refused.insert(combined_id(e.key, who));
       return;
     }
+    if (kind == row_kind::grant && current != nullptr)
+      sharers_[combined_id(e.key, current->owner)] = std::move(*current);
     queue_[request].now = request_state::holding;
+    queue_[request].first.owner = e.owner;
     holders_[e.key] = {
         .request = request, .owner = e.owner, .since_ns = e.time_ns, .expires_ns = expiry_of(e)};
   }
@@ -242,11 +288,15 @@ class attempt_pairing {
   void pass_on(bool is_end) {
     queue_.pass_on(is_end, [this](std::uint64_t number) {
       request_queue::entry& request = queue_[number];
+      const std::uint64_t id = combined_id(request.first.key, request.first.owner);
       if (request.now == request_state::holding) {
-        holders_.erase(request.first.key);
+        for (const auto& [in, at] : {std::pair{&holders_, request.first.key}, {&sharers_, id}}) {
+          const holder* const held = find_holder(*in, at);
+          if (held != nullptr && held->request == number) in->erase(at);
+        }
         request.now = request_state::done;
       } else {
-        waiters_.erase(combined_id(request.first.key, request.first.owner));
+        waiters_.erase(id);
         request.now = request_state::failed;
       }
     });
@@ -254,7 +304,8 @@ class attempt_pairing {
 
   reading* file_;
   request_queue queue_;
-  std::unordered_map<std::uint64_t, holder> holders_;         // by key
+  holder_map holders_;  // the latest holder, by key
+  holder_map sharers_;  // earlier ones that still hold it, as readers do, by key and token
   std::unordered_map<std::uint64_t, std::uint64_t> waiters_;  // by key and token
 };
 
@@ -278,7 +329,8 @@ lock_event lock_event::of(const row& r) {
           .owner = short_hash(r.owner),
           .client = short_hash(r.client),
           .lease_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(lease_ms, UINT32_MAX)),
-          .kind = static_cast<std::uint32_t>(r.kind)};
+          .kind = static_cast<std::uint16_t>(r.kind),
+          .group = r.group};
 }
 
 void pair_acquires(const record_file<lock_event>& events, reading& file, const request_sink& sink) {

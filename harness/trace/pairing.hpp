@@ -18,7 +18,8 @@ struct lock_event {
   std::uint32_t owner = 0;  // 0 if unknown
   std::uint32_t client = 0;
   std::uint32_t lease_ms = 0;  // 0 if there is none
-  std::uint32_t kind = 0;      // a row_kind; this size leaves no padding in the file
+  std::uint16_t kind = 0;      // a row_kind; this size leaves no padding in the file
+  std::uint16_t group = 0;
 
   static lock_event of(const row& r);
 };
@@ -31,7 +32,7 @@ using request_sink =
 
 // For acquires that were granted, as an application logs them.
 void pair_acquires(const record_file<lock_event>& events, reading& file, const request_sink& sink);
-// For attempts whose outcome is unknown, as Redis MONITOR shows them.
+// For attempts whose outcome may be unknown, as Redis MONITOR shows them.
 void pair_attempts(const record_file<lock_event>& events, reading& file, const request_sink& sink);
 
 }  // namespace lockmark::trace

@@ -18,8 +18,6 @@
 namespace lockmark::trace {
 namespace {
 
-constexpr std::uint64_t rows_per_progress = 50'000;
-
 // A histogram whose buckets also have sums, so that the median of equal holds is exact.
 class hold_tally {
  public:
@@ -76,9 +74,11 @@ class request_collector {
       return requests_.add(count(r.time_ns, key_census::hash_of(r.key), r.key, r.hold), r.line);
     }
     const lock_event event = lock_event::of(r);
-    if (r.kind == row_kind::acquire || r.kind == row_kind::attempt) names_.add(event.key, r.key);
+    const bool is_attempt =
+        r.kind == row_kind::attempt || r.kind == row_kind::grant || r.kind == row_kind::refusal;
+    if (is_attempt || r.kind == row_kind::acquire) names_.add(event.key, r.key);
     has_events_ = holds_are_differences_ = true;
-    has_attempts_ = has_attempts_ || r.kind == row_kind::attempt;
+    has_attempts_ = has_attempts_ || is_attempt;
     sorter_.add(event, r.line);
   }
 
@@ -155,14 +155,12 @@ void warn_of_absurd_rate(summary& trace) {
 
 }  // namespace
 
-recording::recording(line_reader lines, const mapping& columns,
-                     const std::function<void(std::uint64_t)>& on_progress) {
+recording::recording(line_reader lines, const mapping& columns) {
   reading file{.lines = lines, .given = columns, .read_as = summary_.read_as};
   request_collector requests(file, spool_);
-  std::uint64_t rows = 0;
   read_rows(file, [&](const row& r) {
     requests.add(r);
-    if (++rows % rows_per_progress == 0 && on_progress) on_progress(rows);
+    lines.note_request();
   });
   requests.finish(summary_);
   if (summary_.rows == 0) {

@@ -1,7 +1,6 @@
 // Reads a whole trace once, in bounded memory: checks it, sorts it and stores it for replay.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "harness/trace/input.hpp"
@@ -13,10 +12,8 @@ namespace lockmark::trace {
 
 class recording {
  public:
-  // Calls `on_progress` with the number of rows now and then; it may throw to cancel. Throws
-  // usage_error with the line and the cause.
-  explicit recording(line_reader lines, const mapping& columns = {},
-                     const std::function<void(std::uint64_t rows)>& on_progress = {});
+  // Throws usage_error with the line and the cause.
+  explicit recording(line_reader lines, const mapping& columns = {});
 
   const trace::summary& summary() const { return summary_; }
   // For spool_reader.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -71,6 +72,8 @@ struct reading {
   const mapping& given;
   interpretation& read_as;
   table_shape shape{};
+  // The groups of rows that turned out not to be about locks, once the whole file was read.
+  std::set<std::uint16_t> ignored_groups{};
 
   void skip(std::string_view reason, std::uint64_t line);
 };

@@ -37,6 +37,8 @@ class table_reader {
     } else if (parser_) {
       parser_->parse(r);
     } else {
+      // These records are held back, so they have not counted as requests yet.
+      if (sampled_++ < sample_records) file_->lines.note_request();
       sample_bytes_ += r.bytes();
       sample_.push_back(r);
       if (sample_.size() < sample_records && sample_bytes_ < max_sample_bytes) return;
@@ -96,6 +98,7 @@ class table_reader {
   const row_sink* sink_;
   std::vector<record> sample_;
   std::size_t sample_bytes_ = 0;
+  std::uint64_t sampled_ = 0;
   std::optional<std::size_t> where_;
   std::size_t known_columns_ = 0;
   std::optional<row_parser> parser_;

@@ -14,6 +14,8 @@ enum class row_kind : std::uint8_t {
   request,
   acquire,
   attempt,  // an acquire that fails if the key is held
+  grant,    // an attempt that is known to have succeeded
+  refusal,  // one that is known to have failed
   renewal,
   release
 };
@@ -28,6 +30,7 @@ struct row {
   std::string_view owner{};
   std::string_view client{};
   bool hold_is_difference = false;  // of two timestamps
+  std::uint16_t group = 0;          // see reading::ignored_groups
 };
 
 using row_sink = std::function<void(const row&)>;

@@ -15,6 +15,7 @@ namespace lockmark::cli {
 namespace {
 
 constexpr std::uint64_t traced_keys_with_rows = 1'000'000;
+constexpr std::uint64_t bytes_per_progress = std::uint64_t{4} << 20U;
 
 struct loaded_trace {
   std::unique_ptr<trace::recording> recording;
@@ -26,15 +27,17 @@ std::unique_ptr<trace::recording> read_trace(const config::job& job) {
   const auto columns = trace::parse_mapping(job.trace_columns);
   if (!columns) throw usage_error("--columns: {}", trace::displayable(columns.error().sentence));
   progress_display display("trace", false);
-  const auto on_progress = [&](std::uint64_t rows) {
-    display.announce(fmt::format("reading row {}", rows));
-  };
-  auto bytes = [file = trace::open_file(job.trace_file)] {
+  auto bytes = [&display, file = trace::open_file(job.trace_file),
+                total = std::uint64_t{0}]() mutable {
     if (interrupts() > 0) throw interrupted_error("interrupted while reading the trace");
-    return file();
+    std::string more = file();
+    const std::uint64_t before = std::exchange(total, total + more.size());
+    if (total / bytes_per_progress > before / bytes_per_progress)
+      display.announce(fmt::format("read {} MiB", total >> 20U));
+    return more;
   };
   return std::make_unique<trace::recording>(trace::line_reader(std::move(bytes), job.trace_file),
-                                            *columns, on_progress);
+                                            *columns);
 }
 
 // By file and column mapping.
