@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <span>
 
 #include "harness/report/data/record.hpp"
@@ -50,27 +49,23 @@ std::string otava_csv(const std::vector<history_record>& history) {
   csv += ",cpu,server_version,client_version,lockmark_version";
   for (const metric& m : after) csv += "," + m.name;
   csv += "\n";
-  std::map<std::string, double> latest;
-  for (const history_record& r : history) {
-    latest.insert(r.candidate_values.begin(), r.candidate_values.end());
-  }
-  const auto add_values = [&](std::span<const metric> some) {
+  const auto add_values = [&csv](const history_record& r, std::span<const metric> some) {
     for (const metric& m : some) {
-      csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
+      const auto found = r.candidate_values.find(m.name);
+      csv += "," + (found == r.candidate_values.end() ? "nan" : ordered_json(found->second).dump());
     }
   };
   for (const history_record& r : history) {
     if (r.time.empty()) continue;
-    for (const auto& [name, value] : r.candidate_values) latest[name] = value;
     csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
                        otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
-    add_values(before);
+    add_values(r, before);
     const report::provenance& p = r.origin;
     for (const std::string& fact :
          {p.cpu, p.server_version, p.client_version, p.lockmark_version}) {
       csv += "," + (fact.empty() ? "unknown" : otava_field(fact));
     }
-    add_values(after);
+    add_values(r, after);
     csv += "\n";
   }
   return csv;

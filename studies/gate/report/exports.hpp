@@ -8,9 +8,8 @@
 
 namespace lockmark::gate {
 
-// CSV for Apache Otava, which rejects empty cells. A session that lacks a metric repeats the
-// nearest earlier value, or else the first one, as Otava does for gaps in its other sources. A
-// metric that no session has is `nan`. Sessions that ended before their first run are left out.
+// CSV for Apache Otava, which rejects empty cells. A value that a session did not measure is `nan`.
+// Sessions that ended before their first run are left out.
 std::string otava_csv(const std::vector<history_record>& history);
 
 // For the `customSmallerIsBetter` tool of github-action-benchmark. Throughput and success rate are

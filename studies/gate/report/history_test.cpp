@@ -56,7 +56,7 @@ TEST(gate_history, keeps_its_records_among_damaged_lines) {
   }
 }
 
-TEST(gate_history, has_no_empty_metric_in_the_csv_for_otava) {
+TEST(gate_history, exports_only_measured_values_to_otava) {
   outcome never_started = session_with("z", {});
   never_started.started_utc.clear();
   const std::string csv = otava_csv(parse_history(
@@ -65,8 +65,9 @@ TEST(gate_history, has_no_empty_metric_in_the_csv_for_otava) {
       history_line(session_with("c", {{"acquire_p50", 3}}))));
   EXPECT_THAT(csv,
               AllOf(HasSubstr("verdict,acquire_p50,acquire_p99,throughput,"),
-                    HasSubstr(",a,contended,exec/lock on redis://127.0.0.1:6380,PASS,1.0,7.0,nan,"),
-                    HasSubstr("PASS,3.0,7.0,nan,"), Not(HasSubstr(",,")), Not(HasSubstr(",z,"))));
+                    HasSubstr(",a,contended,exec/lock on redis://127.0.0.1:6380,PASS,1.0,nan,nan,"),
+                    HasSubstr("PASS,2.0,7.0,nan,"), HasSubstr("PASS,3.0,nan,nan,"),
+                    Not(HasSubstr(",,")), Not(HasSubstr(",z,"))));
 }
 
 TEST(gate_exports, have_the_fields_that_their_tools_read) {
