@@ -6,7 +6,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <csignal>
 #include <cstdio>
 #include <iterator>
 #include <sstream>
@@ -29,6 +28,7 @@
 #include "program/options/similar_option.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/console/about.hpp"
+#include "runner/console/standard_streams.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/participants.hpp"
@@ -256,9 +256,8 @@ int run(const std::vector<std::string>& given, const catalogue& known, machine& 
 int run_program(int argc, char** argv, const context* instead) {
   const std::vector<std::string> words(argv, argv + argc);
   try {
+    protect_standard_streams();
     hide_secrets(argc, argv);
-    // Reaching the file size limit (ulimit -f) then fails like a full disk: with a sentence.
-    std::signal(SIGXFSZ, SIG_IGN);
     raise_descriptor_limit();
     // Internal commands, which appear in no help.
     if (words.size() == 2 && words[1] == "participant") return be_participant(catalogue());
@@ -267,7 +266,7 @@ int run_program(int argc, char** argv, const context* instead) {
     }
     const int status = instead != nullptr ? run(words, instead->known, *instead->host)
                                           : run(words, catalogue(), this_machine());
-    print_result("");  // reports a failed write
+    check_standard_output();
     return status;
   } catch (const local::start_error& e) {
     if (!e.log().empty()) fmt::print(stderr, "{}\n", e.log());

@@ -9,7 +9,8 @@ find_package(OpenSSL REQUIRED)
 lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
-    console/progress.cpp console/terminal.cpp console/wrap.cpp execution/client_sizing.cpp
+    console/progress.cpp console/standard_streams.cpp console/terminal.cpp console/wrap.cpp
+    execution/client_sizing.cpp
     execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp
     execution/resource.cpp
     execution/recorded_execution.cpp execution/traces.cpp execution/verdict_setup.cpp
@@ -18,7 +19,8 @@ lockmark_library(lm_runner OPTIMIZE Og
     jobs/run_names.cpp jobs/short_options.cpp jobs/unused_settings.cpp live/live_report.cpp
     live/series_progress.cpp
     live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
-    saving/hidden_values.cpp saving/junit_names.cpp saving/result_folder.cpp
+    saving/hidden_values.cpp saving/junit_names.cpp saving/latest_result.cpp
+    saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
     servers/lock_names.cpp servers/machine.cpp servers/resolved_target.cpp
     servers/silent_targets.cpp

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "deploy/inject/fault_needs.hpp"
 #include "harness/base/files.hpp"
@@ -11,6 +12,8 @@
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/result/folder.hpp"
+#include "harness/result/result_json.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/client_sizing.hpp"
 #include "runner/execution/resource.hpp"
@@ -21,6 +24,10 @@
 
 namespace lockmark::cli {
 namespace {
+
+// How long to wait while another command updates the files in --out. A run must not be held up.
+constexpr std::chrono::milliseconds patience_in_run{250};
+constexpr std::chrono::seconds patience_at_end{10};
 
 // Violations count even if the machine was busy.
 bool was_disturbed(const report::recorded_run& run) {
@@ -44,13 +51,12 @@ report::output with_failures(report::output result, const std::vector<failed_run
   return result;
 }
 
-runner::runner(const context& c, const command_options& given, const std::string& command,
-               std::filesystem::path folder)
+runner::runner(const context& c, const command_options& given, const std::string& command)
     : context_(c),
       given_(given),
       command_(command),
       junit_("--junit", given.output.junit),
-      folder_(command == "run" || command == "try" ? "" : command, given, std::move(folder)),
+      folder_(command == "run" ? "" : command, given),
       ledger_(command, folder_.path(), !given.resume.empty()),
       metrics_(given.metrics, command, given.target(), c.arguments),
       live_(command) {
@@ -70,7 +76,7 @@ int runner::conduct(const std::string& suite, const std::string& name,
         dynamic_cast<const interrupted_error*>(&e) != nullptr ||
         (is_interrupted() && dynamic_cast<const no_server*>(&e) != nullptr);
     const verdicts::ledger obligations = ledger_.after_error(error, was_interrupted);
-    ledger_.save_error(obligations);
+    save_error(obligations);
     metrics_.show_error();
     metrics_.show_verdict(verdicts::conclude(obligations));
     metrics_.finish(false);
@@ -172,24 +178,21 @@ void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
   if (line_) line_->show(now);
 }
 
-std::string runner::report_name() const {
-  const bool is_general = command_ == "run" || command_ == "try" || command_ == "table";
-  return (is_general ? "report" : command_) + ".html";
-}
-
-// The report of an earlier command in the same folder stays until this one measures something.
 void runner::start_live_report(const std::filesystem::path& run_folder) {
   // The gate starts hundreds of quiet runs, which need no pages.
   if (has_live_report() || (command_ == "run" && given_.output.quiet)) return;
-  live_.start((command_ == "run" ? run_folder : folder_.path()) / report_name());
+  live_.start((command_ == "run" ? run_folder : folder_.path()) / page_name(command_),
+              [this] { folder_.latest().refresh(page_name(command_), {}); });
   say("live report: " + file_url(live_.file()));
 }
 
 report::output runner::publish(report::output so_far) {
   so_far = ledger_.so_far(std::move(so_far));
   // --resume must find a failure even if this command is killed.
-  if (lock_state_of(so_far.obligations) >= verdicts::lock_state::stuck)
+  if (lock_state_of(so_far.obligations) >= verdicts::lock_state::stuck) {
     ledger_.save(so_far.obligations);
+    folder_.latest().refresh(verdict_file({}, command_), patience_in_run);
+  }
   metrics_.show_conclusion(so_far);
   live_.show_results(so_far);
   return so_far;
@@ -203,8 +206,7 @@ report::output runner::ended(report::output result) const {
 void runner::save_report(const report::output& result) {
   const std::string page = report::render(result, "html");
   live_.stop();
-  if (command_ != "run") return save(report_name(), page);
-  // The page is only a view of the run folder, so a failure does not change the exit status.
+  if (command_ != "run") return save(page_name(command_), page);
   try {
     write_whole_file(live_.file(), page);
   } catch (const file_error& e) {
@@ -212,7 +214,20 @@ void runner::save_report(const report::output& result) {
     std::filesystem::remove(live_.file(), ignored);  // it would claim that the run continues
     // A run that failed has probably met the same problem, and reports it.
     if (verdicts::conclude(result.obligations).is() == verdicts::grade::error) return;
-    print_message(fmt::format("lockmark: warning: {}", e.what()));
+    print_message(fmt::format("lockmark: {}", e.what()));
+    ledger_.note_error("the report could not be written");
+  }
+}
+
+// A command may go on without a failed run, but must not pass if its files were lost.
+executed runner::execute_and_check_files(resolved_target& where, run_request request) {
+  try {
+    executed done = execute(context_.known, where, std::move(request));
+    if (!done.is_saved) ledger_.note_error(done.result.why);
+    return done;
+  } catch (const run::write_error& e) {
+    ledger_.note_error(e.what());
+    throw usage_error(e.what());
   }
 }
 
@@ -228,7 +243,7 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   }
   while (true) {
     try {
-      return execute(context_.known, where, request);
+      return execute_and_check_files(where, request);
     } catch (const too_many_clients& e) {
       if (!choice.was_raised) throw;
       if (choice.fewest == 0 || request.job.clients == choice.fewest) {
@@ -276,11 +291,11 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
     announce(plan.row, "connecting");
   }
   ledger_.begin();
-  // A command that is killed during its first run can then be resumed. The index of an earlier
-  // command stays until this one has a run.
+  // A command that is killed during its first run can then be resumed.
   const std::string& command = folder_.index().command;
   if (!command.empty() && !std::filesystem::exists(index_file(folder_.path(), command))) {
     save_index();
+    if (folder_.latest().is_vacant()) std::ignore = folder_.latest().take_over(patience_in_run);
   }
   request.job = plan.job;
   request.scenario = plan.scenario;
@@ -288,6 +303,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.arguments = context_.arguments;
   request.exporter = metrics_.exporter();
   request.on_window = [this, &plan](const std::filesystem::path& run_folder) {
+    folder_.latest().link_run(run_folder.filename());
     claim_folder();
     live_.show_run(run_folder, plan.row);
     start_live_report(run_folder);
@@ -324,7 +340,7 @@ executed runner::measure_aside(const planned_run& plan, resolved_target& where,
                 : p.now < run::phase::measuring ? 0
                                                 : 1);
   };
-  return execute(context_.known, where, std::move(request));
+  return execute_and_check_files(where, std::move(request));
 }
 
 void runner::add(const planned_run& plan, const report::recorded_run& run) {
@@ -334,6 +350,7 @@ void runner::add(const planned_run& plan, const report::recorded_run& run) {
 }
 
 void runner::record(const planned_run& plan, const report::recorded_run& run) {
+  folder_.latest().link_run(run.name);
   claim_folder();
   if (folder_.index().command.empty()) return;
   folder_.record_client(run);
@@ -402,18 +419,14 @@ void runner::fail(const planned_run& plan, const std::string& why, bool is_in_re
   failures.push_back({plan.row, plan.scenario, reason});
 }
 
-// The results of an earlier command stay until this one has measured something. They must not
-// outlast that, because this command may be killed before it replaces them.
+// --out shows an earlier result only until this command measures something, because this command
+// may be killed. If that fails here, the end of the command tries again and reports it.
 void runner::claim_folder() {
   if (std::exchange(has_claimed_folder_, true)) return;
   ledger_.note_load();
   metrics_.show_verdict(verdicts::conclude(ledger_.so_far({}).obligations));
-  if (folder_.index().command.empty() || !given_.resume.empty()) return;
-  for (const char* ending : {".json", ".md", ".zh.md", ".csv"}) {
-    std::error_code ignored;
-    std::filesystem::remove(folder_.path() / (command_ + ending), ignored);
-  }
   save_index();
+  std::ignore = folder_.latest().take_over(patience_in_run);
 }
 
 series_progress& runner::use_progress_bar() {
@@ -457,8 +470,58 @@ void runner::save_index() {
   ledger_.note_error("the index could not be written");
 }
 
+void runner::save_run(executed& done, nlohmann::ordered_json content) {
+  // A run that could not be saved has already reported it.
+  if (done.is_saved && !cli::save(done.folder / "run.json", run::dump(content))) {
+    ledger_.note_error("run.json could not be written");
+  }
+  done.written = {done.written.name, std::move(content)};
+}
+
+void runner::save_error(const verdicts::ledger& obligations) {
+  ledger_.save_error(obligations);
+  if (has_claimed_folder_) {
+    std::ignore = folder_.latest().take_over(patience_at_end);
+    return;
+  }
+  folder_.latest().refresh(verdict_file({}, command_), patience_at_end);
+  if (given_.resume.empty()) folder_.discard();
+}
+
+// Returns what went wrong, or an empty text.
+std::string runner::save_verdict(const verdicts::ledger& obligations) {
+  if (folder_.index().command.empty()) return "";
+  const int exit_status = verdicts::conclude(obligations).exit_status();
+  if (!is_interrupted()) folder_.index().exit_status = exit_status;
+  const bool has_verdict = ledger_.save(obligations);
+  const bool has_index = folder_.save_index();
+  if (const std::string why = folder_.latest().take_over(patience_at_end); !why.empty()) {
+    return fmt::format("the result in {} could not be copied to the folder above it: {}",
+                       folder_.path().string(), why);
+  }
+  if (has_verdict && has_index) return "";
+  const auto file = has_verdict ? index_file : verdict_file;
+  return file(folder_.path(), command_).string() + " could not be written";
+}
+
+// The verdict must include a failure to save the verdict itself.
+report::output runner::save_ending(const report::output& result) {
+  clear_progress();
+  stop_servers();
+  live_.stop();
+  ledger_.begin();
+  report::output whole = ended(result);
+  const std::string problem = save_verdict(whole.obligations);
+  if (problem.empty()) return whole;
+  print_message("lockmark: " + printable(problem));
+  ledger_.note_error(problem);
+  whole = ended(result);
+  save_verdict(whole.obligations);
+  return whole;
+}
+
 int runner::finish(const report::output& result, const std::string& epilogue) {
-  const report::output whole = ended(result);
+  const report::output whole = save_ending(result);
   const std::string format = page_format(given_.output.format);
   if (format == "junit") return finish_with(whole, junit_text(whole, given_.saved));
   const std::string text = rendered(whole, format, given_.output.verbose);
@@ -466,12 +529,12 @@ int runner::finish(const report::output& result, const std::string& epilogue) {
 }
 
 int runner::finish_printed(const report::output& result) {
-  return finish_with(ended(result), "");
+  return finish_with(save_ending(result), "");
 }
 
 void runner::name_saved_results() {
   const std::string folder = folder_.path().string();
-  const std::filesystem::path page = folder_.path() / report_name();
+  const std::filesystem::path page = folder_.path() / page_name(command_);
   std::error_code ignored;
   log(fmt::format("{} and run folders: {}", command_, folder));
   if (is_interrupted()) {
@@ -483,21 +546,13 @@ void runner::name_saved_results() {
 }
 
 int runner::finish_with(const report::output& whole, const std::string& text) {
-  const int exit_status = verdicts::conclude(whole.obligations).exit_status();
   metrics_.show_conclusion(whole);
-  clear_progress();
-  stop_servers();
-  const std::string& command = folder_.index().command;
-  if (!is_interrupted()) folder_.index().exit_status = exit_status;
-  ledger_.begin();
-  ledger_.save(whole.obligations);
-  save_index();
   is_finished_ = true;
   if (junit_) junit_.write(junit_text(whole, given_.saved));
   print_result(text);
-  if (!command.empty()) name_saved_results();
+  if (command_ != "run" && command_ != "try") name_saved_results();
   metrics_.finish(true);
-  return exit_status;
+  return verdicts::conclude(whole.obligations).exit_status();
 }
 
 }  // namespace lockmark::cli

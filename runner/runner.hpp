@@ -38,10 +38,9 @@ struct planned_run {
 
 class runner {
  public:
-  // Checks the output options and opens the folder of --resume. Starts nothing. `run` and `try`
-  // save their run folders but no index. Throws usage_error.
-  runner(const context& c, const command_options& given, const std::string& command,
-         std::filesystem::path folder);
+  // Checks the output options and opens the folder of --resume. Starts nothing. `run` saves its
+  // run folder but no index. Throws usage_error.
+  runner(const context& c, const command_options& given, const std::string& command);
 
   // Calls `body` and returns its exit status. If it throws, the JUnit file gets the error as a test
   // case with this suite and name, and the exception propagates.
@@ -117,6 +116,8 @@ class runner {
 
   void save(const std::string& name, const std::string& text);
   void save_index();
+  // Replaces the run.json of a finished run.
+  void save_run(executed& done, nlohmann::ordered_json content);
   // Reports of a thousand runs take seconds to render. This is false until the runs since the last
   // save() have taken ten times as long as that save.
   bool is_time_to_save() const;
@@ -132,8 +133,11 @@ class runner {
   executed execute_with_enough_clients(resolved_target& where, run_request request);
   void record(const planned_run& plan, const report::recorded_run& run);
   void start_live_report(const std::filesystem::path& run_folder = {});
-  std::string report_name() const;
+  executed execute_and_check_files(resolved_target& where, run_request request);
   void claim_folder();
+  void save_error(const verdicts::ledger& obligations);
+  std::string save_verdict(const verdicts::ledger& obligations);
+  report::output save_ending(const report::output& result);
   void name_saved_results();
   int finish_with(const report::output& whole, const std::string& text);
   void show(const planned_run& plan, run::progress now, bool is_paced);

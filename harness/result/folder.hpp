@@ -59,6 +59,8 @@ class run_folder {
   nlohmann::ordered_json finish(const result& r);
 
   const std::filesystem::path& path() const { return path_; }
+  // Whether any call has thrown write_error.
+  bool has_failed() const { return failed_; }
 
  private:
   template <class Write>

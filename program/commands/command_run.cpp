@@ -12,7 +12,6 @@
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/run_text.hpp"
-#include "harness/result/result_json.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"
@@ -157,8 +156,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
     nlohmann::ordered_json content = done.written.content();
     content["waits"]["requests"] = record_requests(c.known, where, done.result);
     runs.clear_progress();
-    save(done.folder / "run.json", run::dump(content));
-    done.written = {done.written.name, std::move(content)};
+    runs.save_run(done, std::move(content));
   }
   if (g.what_if) what_if::experiment(runs, plan, {target, budget, g.output.quiet}, done);
 
@@ -175,16 +173,16 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   if (!is_summary) print_run(c, g, done);
   save_page(runs, done.folder, result);
   if (is_summary) print_brief_run(c, done);
+  const verdicts::verdict with_files = verdicts::conclude(runs.ended(result).obligations);
+  if (with_files.is() == verdicts::grade::error && v.is() != verdicts::grade::error) {
+    print_message("lockmark: " + with_files.reason());
+  }
   return g.output.format == "junit" ? runs.finish(result) : runs.finish_printed(result);
 }
 
-// A gate passes its own defaults with --set too, so they must not be refused. Gates before 7427d920
-// set no variable for a job with stages or a trace, but always pass the same arguments.
-bool is_side_of_gate(const run_options& g) {
-  const bool has_arguments_of_gate = g.output.quiet && !g.set.empty() &&
-                                     key_in(g.set.front()) == "seed" &&
-                                     std::ranges::count(g.set, "floor=50ms") > 0;
-  return has_arguments_of_gate || std::getenv(dependency_memo_variable) != nullptr;
+// A gate passes its own defaults with --set too, so they must not be refused.
+bool is_side_of_gate() {
+  return std::getenv(dependency_memo_variable) != nullptr;
 }
 
 int run_one_job(const context& c, const run_options& g) {
@@ -192,7 +190,7 @@ int run_one_job(const context& c, const run_options& g) {
   const planned_run plan{
       .row = source.name(), .scenario = source.name(), .job = job_with_lock(c.known, source, g)};
   const auto check_settings = [&] {
-    if (!is_side_of_gate(g)) report_unused(unused_settings(source, g, plan.job), g);
+    if (!is_side_of_gate()) report_unused(unused_settings(source, g, plan.job), g);
   };
   what_if_budget(g);
   if (g.explain) {
@@ -205,7 +203,7 @@ int run_one_job(const context& c, const run_options& g) {
 
     return 0;
   }
-  runner runs(c, g, "run", g.output.out);
+  runner runs(c, g, "run");
   return runs.conduct(source.name(), plan.job.lock.empty() ? "lockmark run" : plan.job.lock, [&] {
     check_settings();
     return measure_run(c, g, runs, plan);

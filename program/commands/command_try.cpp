@@ -69,7 +69,7 @@ command_action try_command(CLI::App& app, const context& c) {
       "Example:\n"
       "  lockmark try");
   return [c, g] {
-    runner runs(c, *g, "try", g->output.out);
+    runner runs(c, *g, "try");
     return runs.conduct("try", "lockmark try", [&] { return tour(c, *g, runs); });
   };
 }

@@ -12,6 +12,7 @@
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/saving/folder_origin.hpp"
+#include "runner/saving/latest_result.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -73,11 +74,13 @@ void skip_outside_outputs(const fs::path& folder, std::vector<option_value>& sav
 
 std::vector<option_value> exposed_inputs(const fs::path& folder, const result_index& index,
                                          std::vector<option_value> saved) {
-  const bool is_original = is_untouched_original(folder, index);
+  const fs::path shared = shared_folder(folder, index);
+  const fs::path& top = shared.empty() ? folder : shared;
+  const bool is_original = is_untouched_original(folder, index) && is_private_to_user(top);
   std::erase_if(saved, [&](const option_value& option) {
     const bool is_input = option.name.empty() || matches_any("--scenarios --targets", option.name);
     // The file itself may have been replaced by a link.
-    const bool travels = is_inside(folder, fs::path(option.value).replace_filename("any"));
+    const bool travels = is_inside(top, fs::path(option.value).replace_filename("any"));
     return !is_input || !travels || (is_original && is_private_to_user(option.value));
   });
   return saved;

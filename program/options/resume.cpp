@@ -23,6 +23,7 @@
 #include "runner/console/terminal.hpp"
 #include "runner/next_step.hpp"
 #include "runner/saving/folder_origin.hpp"
+#include "runner/saving/latest_result.hpp"
 #include "runner/saving/result_folder.hpp"
 #include "studies/gate/bench/gate_side.hpp"
 
@@ -293,7 +294,9 @@ std::vector<std::string> with_saved_options(const std::vector<std::string>& word
   for (const option_value& option : *given) names.push_back(option.name);
   if (!refusal_text(command, names).empty()) return words;
 
-  resume->value = folder_with_index(resume->value, command);
+  const std::filesystem::path named = folder_with_index(resume->value, command);
+  const std::filesystem::path named_place = std::filesystem::absolute(named);
+  resume->value = latest_folder(named, command);
   const std::string folder = resume->value;
   const result_index index = index_to_resume(folder, command);
   const bool is_own = is_own_folder(folder, index);
@@ -308,7 +311,7 @@ std::vector<std::string> with_saved_options(const std::vector<std::string>& word
   std::vector<option_value> all = remaining_options(std::move(*saved), *given);
   const std::filesystem::path place = std::filesystem::absolute(folder);
   return_to(index.directory, *given, has_typed_password_command || !is_own);
-  if (!is_own) skip_outside_outputs(place, all);
+  if (!is_own) skip_outside_outputs(named_place, all);
   require_consent(place, index, is_own ? exposed_inputs(place, index, all) : all,
                   std::ranges::count(names, "--yes") > 0);
   remove_result_links(place, command);

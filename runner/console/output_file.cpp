@@ -7,13 +7,23 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/folder_lock.hpp"
 
 namespace lockmark::cli {
+namespace {
+
+// Two commands that write the same file would otherwise share its temporary name.
+folder_lock lock_folder_of(const std::filesystem::path& file) {
+  return {file.parent_path(), std::chrono::seconds{2}};
+}
+
+}  // namespace
 
 output_file::output_file(std::string option, std::filesystem::path path)
     : option_(std::move(option)), path_(std::move(path)) {
   if (path_.empty()) return;
   try {
+    const folder_lock lock = lock_folder_of(path_);
     check_writable(path_);
   } catch (const file_error& e) {
     throw usage_error("{}: {}", option_, e.what());
@@ -36,6 +46,7 @@ void output_file::replace_stale(const std::string& text) const {
 
 void output_file::write(const std::string& text) const {
   try {
+    const folder_lock lock = lock_folder_of(path_);
     write_whole_file(path_, text);
   } catch (const file_error& e) {
     throw usage_error("{}: {}", option_, e.what());

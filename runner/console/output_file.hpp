@@ -27,8 +27,8 @@ class output_file {
   std::filesystem::path path_;
 };
 
-// Saves output that the command also shows, so a full disk is no reason to fail: if the file cannot
-// be written, prints one sentence to stderr and returns false.
-bool save(const std::filesystem::path& file, const std::string& text);
+// If the file cannot be written, prints the reason and returns false. The command can then still
+// show its result, but must end with an error.
+[[nodiscard]] bool save(const std::filesystem::path& file, const std::string& text);
 
 }  // namespace lockmark::cli

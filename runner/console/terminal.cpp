@@ -6,14 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <iostream>
 #include <string_view>
 
-#include "harness/base/errors.hpp"
 #include "harness/report/text/wrap.hpp"
+#include "runner/console/standard_streams.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -31,7 +29,8 @@ screen screen_for(bool terminal, const char* term, const char* no_color) {
 }
 
 screen screen_of(std::FILE* stream) {
-  return screen_for(isatty(fileno(stream)) == 1, std::getenv("TERM"), std::getenv("NO_COLOR"));
+  return screen_for(isatty(descriptor_of(stream)) == 1, std::getenv("TERM"),
+                    std::getenv("NO_COLOR"));
 }
 
 report::style style_of(const screen& s) {
@@ -40,11 +39,8 @@ report::style style_of(const screen& s) {
 }
 
 void print_result(std::string_view text) {
-  errno = 0;
   std::fwrite(text.data(), 1, text.size(), stdout);
   std::fflush(stdout);
-  if (std::ferror(stdout) == 0) return;
-  throw usage_error("cannot write to standard output: {}", std::strerror(errno == 0 ? EIO : errno));
 }
 
 void print_message(const std::string& text) {
@@ -58,7 +54,7 @@ void print_message(const std::string& text) {
 
 bool share_destination(std::FILE* one, std::FILE* other) {
   struct stat first{}, second{};
-  return fstat(fileno(one), &first) == 0 && fstat(fileno(other), &second) == 0 &&
+  return fstat(descriptor_of(one), &first) == 0 && fstat(descriptor_of(other), &second) == 0 &&
          first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
@@ -75,7 +71,7 @@ bool& always_brief() {
 }
 
 bool is_brief(std::FILE* stream, bool verbose) {
-  return !verbose && (always_brief() || isatty(fileno(stream)) == 1);
+  return !verbose && (always_brief() || isatty(descriptor_of(stream)) == 1);
 }
 
 std::string rendered(const report::output& result, std::string_view format, bool verbose) {
@@ -90,7 +86,8 @@ std::string page_format(const std::string& asked) {
 
 std::size_t width_of(std::FILE* stream) {
   winsize size{};
-  if (ioctl(fileno(stream), TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return without_terminal;
+  if (ioctl(descriptor_of(stream), TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
+    return without_terminal;
   return std::max<std::size_t>(size.ws_col, narrowest);
 }
 

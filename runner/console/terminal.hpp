@@ -24,8 +24,7 @@ screen screen_of(std::FILE* stream);
 // Red, yellow and green, or nothing.
 report::style style_of(const screen& s);
 
-// To stdout, at once: in a file that both go to, what stderr says next then stands below. Throws
-// usage_error if this or an earlier write to stdout failed.
+// To stdout, at once: in a file that both go to, what stderr says next then stands below.
 void print_result(std::string_view text);
 
 // One line to stderr, wrapped at spaces if stderr is a terminal.

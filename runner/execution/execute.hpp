@@ -57,6 +57,7 @@ struct executed {
   report::recorded_run written;  // the contents of the run folder
   std::filesystem::path folder;
   bool sent_to_gate = false;  // the gate already has the result, and `written` is empty
+  bool is_saved = true;       // otherwise `result.why` names the file that could not be written
 };
 
 // Throws usage_error, no_server or local::start_error if nothing was measured.

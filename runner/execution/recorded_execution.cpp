@@ -6,13 +6,13 @@
 #include <charconv>
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
 #include "harness/base/files.hpp"
 #include "harness/result/folder.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"
-#include "runner/console/output_file.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/saving/command_ledger.hpp"
@@ -51,25 +51,46 @@ class recorded_execution {
     done.folder = folder_->path();
     done.sent_to_gate = sent_to_gate_;
     if (!sent_to_gate_) done.written = {done.folder.filename().string(), write(measured)};
-    if (!sent_to_gate_ && !request_.limits.empty()) {
-      const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
-      nlohmann::ordered_json content = done.written.content();
-      judge_limits(request_.limits, measured, ended_early, content);
-      save(done.folder / "run.json", run::dump(content));
-      done.written = {done.written.name, std::move(content)};
-    }
+    done.is_saved = !folder_->has_failed();
+    if (!sent_to_gate_ && !request_.limits.empty()) add_limits(measured, done);
     done.result = std::move(measured);
     return done;
   }
 
  private:
+  void add_limits(run::result& measured, executed& done) const {
+    const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
+    nlohmann::ordered_json content = done.written.content();
+    judge_limits(request_.limits, measured, ended_early, content);
+    try {
+      write_whole_file(done.folder / "run.json", run::dump(content));
+    } catch (const file_error& e) {
+      if (std::exchange(done.is_saved, false)) {
+        mark_as_failed(measured, e.what());
+        content = run::to_json(measured);
+        judge_limits(request_.limits, measured, ended_early, content);
+      }
+    }
+    done.written = {done.written.name, std::move(content)};
+  }
+
+  static void mark_as_failed(run::result& measured, std::string why) {
+    measured.how = run::ending::failed;
+    measured.why = std::move(why);
+    measured.leftovers_at = std::string::npos;
+  }
+
   void open_folder() {
     std::filesystem::path path = run_folder_of(request_, setup_.run_id);
     if (++blocks_ > 1) path += fmt::format("-{}", blocks_);
-    folder_ = std::make_unique<run::run_folder>(path, setup_.job);
+    try {
+      folder_ = std::make_unique<run::run_folder>(path, setup_.job);
+      write_whole_file(plan_file(), verdict_text(verdicts::plan_of_run(setup_.limits)));
+    } catch (const std::runtime_error& e) {
+      throw run::write_error(e.what());
+    }
     begun_ = sent_to_gate_ = false;
     saved_violations_ = 0;
-    save(plan_file(), verdict_text(verdicts::plan_of_run(setup_.limits)));
   }
 
   // It holds the run's obligations until there is a run.json.
@@ -155,9 +176,7 @@ class recorded_execution {
     try {
       return folder_->finish(measured);
     } catch (const run::write_error& e) {
-      measured.how = run::ending::failed;
-      measured.why = e.what();
-      measured.leftovers_at = std::string::npos;
+      mark_as_failed(measured, e.what());
     }
     try {
       return folder_->finish(measured);  // there may still be room for run.json

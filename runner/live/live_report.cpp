@@ -25,7 +25,8 @@ constexpr int pause_per_write = 20;
 
 live_report::live_report(std::string command) : latest_{{std::move(command)}} {}
 
-void live_report::start(std::filesystem::path file) {
+void live_report::start(std::filesystem::path file, std::function<void()> on_written) {
+  on_written_ = std::move(on_written);
   file_ = std::move(file);
   writer_ = std::thread([this] { write_until_stopped(); });
 }
@@ -105,6 +106,7 @@ void live_report::write(content now) {
     if (!timeline_title_.empty()) now.status.run_title = timeline_title_;
     now.status.wall_ns = wall_time_ns();
     write_whole_file(file_, live_page(now.status, results_page_, timeline_.stretches()));
+    on_written_();
   } catch (const std::exception&) {
     return;  // saving the final report meets the same problem and reports it
   }

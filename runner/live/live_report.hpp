@@ -6,6 +6,7 @@
 
 #include <condition_variable>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -23,8 +24,9 @@ class live_report {
   live_report(const live_report&) = delete;
   live_report& operator=(const live_report&) = delete;
 
-  // Starts writing the file. The other setters may be called before or after this.
-  void start(std::filesystem::path file);
+  // Starts writing the file, and calls `on_written` after each write, on the writer's thread. The
+  // other setters may be called before or after this.
+  void start(std::filesystem::path file, std::function<void()> on_written);
   // Empty before start().
   const std::filesystem::path& file() const { return file_; }
 
@@ -49,6 +51,7 @@ class live_report {
   void write(content now);
 
   std::filesystem::path file_;
+  std::function<void()> on_written_;
   std::mutex mutex_;
   std::condition_variable wake_;
   content latest_;

@@ -31,14 +31,16 @@ bool is_lasting_failure(const verdicts::obligation& o) {
          (o.of == verdicts::kind::exclusion || o.of == verdicts::kind::progress);
 }
 
-// Other files of the command meet the same problem, and report it.
-void write_if_possible(const std::filesystem::path& file, const std::string& text) {
+// An outdated verdict must not stay.
+bool write_if_possible(const std::filesystem::path& file, const std::string& text) {
   try {
     if (!exists(file.parent_path())) create_private_folders(file.parent_path());
     write_whole_file(file, text);
+    return true;
   } catch (const std::runtime_error&) {
     std::error_code ignored;
     std::filesystem::remove(file, ignored);
+    return false;
   }
 }
 
@@ -90,15 +92,19 @@ verdicts::ledger command_ledger::after_error(const std::string& error, bool was_
   return ended(std::move(nothing), was_interrupted).obligations;
 }
 
-void command_ledger::save(const verdicts::ledger& obligations) const {
-  if (has_begun_ && !file_.empty()) write_if_possible(file_, verdict_text(obligations));
+bool command_ledger::save(const verdicts::ledger& obligations) const {
+  return !has_begun_ || file_.empty() || write_if_possible(file_, verdict_text(obligations));
 }
 
 void command_ledger::save_error(const verdicts::ledger& obligations) const {
-  if (has_load_ || !has_begun_ || file_.empty()) return save(obligations);
-  if (earlier_text_) return write_if_possible(file_, *earlier_text_);
-  std::error_code ignored;
-  std::filesystem::remove(file_, ignored);
+  if (has_load_ || !has_begun_ || file_.empty()) {
+    save(obligations);
+  } else if (earlier_text_) {
+    write_if_possible(file_, *earlier_text_);
+  } else {
+    std::error_code ignored;
+    std::filesystem::remove(file_, ignored);
+  }
 }
 
 std::filesystem::path verdict_file(const std::filesystem::path& folder, std::string_view command) {

@@ -1,7 +1,7 @@
 // The ledger of a whole command, and COMMAND_verdict.json in its folder.
 //
 // The file is written before any load, with every obligation unknown. A command that is killed
-// therefore leaves "undecided" in place of the verdict of an earlier one.
+// therefore leaves "undecided".
 #pragma once
 
 #include <filesystem>
@@ -32,9 +32,9 @@ class command_ledger {
   // The obligations of a command that has ended with this error.
   verdicts::ledger after_error(const std::string& error, bool was_interrupted) const;
 
-  // Does nothing before begin().
-  void save(const verdicts::ledger& obligations) const;
-  // The same after an error. Without any load, it restores the earlier command's file instead.
+  // Does nothing before begin(). Returns false if the file cannot be written.
+  bool save(const verdicts::ledger& obligations) const;
+  // The same after an error. Without any load, it restores the file that --resume found.
   void save_error(const verdicts::ledger& obligations) const;
 
  private:

@@ -26,6 +26,8 @@
 namespace lockmark::cli {
 namespace {
 
+constexpr std::chrono::seconds lock_patience{2};
+
 // A killed run is not in the index, so a resumed command would repeat it and might then pass.
 void refuse_killed_violations(const std::filesystem::path& folder, const result_index& index,
                               const std::string& command) {
@@ -108,13 +110,15 @@ std::string without_secrets(const std::string& value) {
   return without_credentials(value);
 }
 
-result_folder::result_folder(const std::string& command, const command_options& given,
-                             std::filesystem::path path)
-    : path_(given.resume.empty() ? std::move(path) : std::filesystem::path(given.resume)) {
+result_folder::result_folder(const std::string& command, const command_options& given)
+    : path_(given.output.out.empty() ? "." : given.output.out) {
   if (!given.resume.empty()) {
-    index_ = index_to_resume(path_, command);
-    is_own_ = is_own_folder(path_, index_);
-    refuse_killed_violations(path_, index_, command);
+    path_ = given.resume;
+    open_to_resume(command);
+  } else if (!command.empty()) {
+    index_.folder = new_folder_name(command);
+    if (command != "gate") latest_ = {path_, index_.folder, command};
+    path_ /= index_.folder;
   }
   earlier_runs_ = index_.runs.size();
   earlier_status_ = std::exchange(index_.exit_status, std::nullopt);
@@ -126,6 +130,17 @@ result_folder::result_folder(const std::string& command, const command_options& 
   std::error_code unknown;
   index_.directory = std::filesystem::current_path(unknown).string();
   if (index_.started_utc.empty()) index_.started_utc = iso8601_utc(wall_time_ns());
+}
+
+void result_folder::open_to_resume(const std::string& command) {
+  if (lock_.emplace(path_, lock_patience).is_busy()) {
+    throw usage_error("--resume: a running lockmark command is using {}; wait for it, or stop it",
+                      printable(path_.string()));
+  }
+  index_ = index_to_resume(path_, command);
+  is_own_ = is_own_folder(path_, index_);
+  refuse_killed_violations(path_, index_, command);
+  latest_ = {shared_folder(path_, index_), index_.folder, command};
 }
 
 void result_folder::record(texts_by_name& recorded, const std::string& name,
@@ -278,16 +293,26 @@ void result_folder::add_run(const std::string& row, std::uint64_t repetition,
   }
 }
 
-bool result_folder::save(const std::string& name, const std::string& text) const {
+bool result_folder::save(const std::string& name, const std::string& text) {
   std::error_code unknown;
   if (!std::filesystem::exists(path_, unknown)) create_private_folders(path_);
-  return cli::save(path_ / name, text);
+  if (!lock_) lock_.emplace(path_, lock_patience);
+  if (!cli::save(path_ / name, text)) return false;
+  latest_.refresh(name, lock_patience);
+  return true;
 }
 
-bool result_folder::save_index() const {
+bool result_folder::save_index() {
   result_index saved = index_;
   saved.signature = is_own_ ? signature_of(saved) : foreign_signature;
   return save(index_file({}, saved.command).string(), index_text(saved));
+}
+
+void result_folder::discard() const {
+  if (index_.command.empty() || !latest_.is_hidden()) return;
+  std::error_code ignored;
+  std::filesystem::remove(index_file(path_, index_.command), ignored);
+  std::filesystem::remove(path_, ignored);
 }
 
 }  // namespace lockmark::cli

@@ -10,20 +10,23 @@
 #include <vector>
 
 #include "harness/base/client_code.hpp"
+#include "harness/base/folder_lock.hpp"
 #include "harness/config/job.hpp"
 #include "harness/report/rows/read.hpp"
 #include "runner/jobs/options.hpp"
+#include "runner/saving/latest_result.hpp"
 #include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {
 
 class result_folder {
  public:
-  // With --resume, opens that folder instead of `path`. Creates nothing. Throws usage_error.
-  result_folder(const std::string& command, const command_options& given,
-                std::filesystem::path path);
+  // Chooses a new subfolder of --out, or opens the folder of --resume. Without a command, it is
+  // --out itself. Creates nothing. Throws usage_error.
+  result_folder(const std::string& command, const command_options& given);
 
   const std::filesystem::path& path() const { return path_; }
+  const latest_result& latest() const { return latest_; }
   result_index& index() { return index_; }
   // The exit status of a resumed command that had already ended.
   std::optional<int> earlier_status() const { return earlier_status_; }
@@ -55,8 +58,10 @@ class result_folder {
   void add_run(const std::string& row, std::uint64_t repetition, const report::recorded_run& run);
 
   // Both print the reason and return false if the file cannot be written.
-  bool save(const std::string& name, const std::string& text) const;
-  bool save_index() const;
+  bool save(const std::string& name, const std::string& text);
+  bool save_index();
+  // Removes the folder of a new command that has measured nothing, unless --out shows it.
+  void discard() const;
 
  private:
   struct first_client {
@@ -64,12 +69,15 @@ class result_folder {
     bool is_resumed = false;
   };
 
+  void open_to_resume(const std::string& command);
   std::string other_build(const report::recorded_run& run) const;
   [[noreturn]] void refuse_resumed_client(const client_code& now, const client_code& earlier) const;
   void record(texts_by_name& recorded, const std::string& name, const std::string& text,
               const std::string& what) const;
 
   std::filesystem::path path_;
+  std::optional<folder_lock> lock_;  // keeps --resume out while the command runs
+  latest_result latest_;
   result_index index_;
   std::size_t earlier_runs_ = 0;
   std::optional<int> earlier_status_;

@@ -45,6 +45,7 @@ struct result_index {
   std::string started_utc;
   std::string lockmark_version;
   std::string git_revision;
+  std::string folder;     // the name of the command's own folder; see latest_result.hpp
   std::string directory;  // relative paths in the options start here
   std::vector<std::string> options;
   std::string signature = no_signature;  // see folder_origin.hpp
@@ -58,7 +59,7 @@ struct result_index {
   std::vector<failed_run> failures;
   std::optional<int> exit_status;                                     // set once the command ends
   nlohmann::ordered_json details = nlohmann::ordered_json::object();  // specific to the command
-  LOCKMARK_FIELDS(command, started_utc, lockmark_version, git_revision, directory, options,
+  LOCKMARK_FIELDS(command, started_utc, lockmark_version, git_revision, folder, directory, options,
                   signature, jobs, targets, files, hidden_values, servers, clients, exit_status,
                   details, failures, runs)
 

@@ -271,9 +271,12 @@ int run_audit(const context& c, const audit_options& g) {
   report::output page = ledger.ended(audit::output_of(result, is_verbose), false);
   const bool is_saved = save(folder / "audit.json", report::render(page, "json")) &&
                         save(folder / "accept.txt", audit::accepted_text(result)) &&
-                        save(folder / "audit.html", report::render(page, "html"));
-  if (!is_saved) page.obligations.add(verdicts::ledger_of_error("the report could not be saved"));
-  ledger.save(page.obligations);
+                        save(folder / "audit.html", report::render(page, "html")) &&
+                        ledger.save(page.obligations);
+  if (!is_saved) {
+    page.obligations.add(verdicts::ledger_of_error("the report could not be saved"));
+    ledger.save(page.obligations);
+  }
   if (junit) junit.write(junit_text(page, g.saved));
   print_result(g.output.format == "junit" ? junit_text(page, g.saved)
                                           : rendered(page, g.output.format, is_verbose));

@@ -326,7 +326,7 @@ report::output open_capacity(const std::filesystem::path& file) {
 
 int run_capacity(const context& c, capacity_options& g) {
   apply_single_values(g);
-  runner runs(c, g, "capacity", g.output.out);
+  runner runs(c, g, "capacity");
   runs.export_conclusion({metrics::add_capacity});
   return runs.conduct("capacity", "search", [&] {
     complete_lock_names(c.known, g.targets, g);

@@ -192,7 +192,7 @@ report::output open_claims(const context& c, const std::filesystem::path& file) 
 
 int run_claims(const context& c, const claims_options& g) {
   if (g.list) return print_list(g);
-  runner runs(c, g, "claims", g.output.out);
+  runner runs(c, g, "claims");
   return runs.conduct("claims", "lockmark claims", [&] { return test_claims(c, g, runs); });
 }
 

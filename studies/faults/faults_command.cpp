@@ -183,7 +183,7 @@ int run_faults(const context& c, const fault_request& g) {
   if (g.scenarios.empty()) {
     return is_brief(stdout, g.output.verbose) ? print_scenario_names() : print_scenarios();
   }
-  runner runs(c, g, "faults", g.output.out);
+  runner runs(c, g, "faults");
   return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, g, runs); });
 }
 

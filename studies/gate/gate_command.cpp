@@ -368,9 +368,9 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
   }
   runs.save("benchmark.json", gate::benchmark_action_json(o));
   runs.save("bencher.json", gate::bencher_json(o, g.bmf_version));
+  if (!g.history.empty()) append(g.history, gate::history_line(o));
   if (benchmark) benchmark.write(gate::benchmark_action_json(o));
   if (bencher) bencher.write(gate::bencher_json(o, g.bmf_version));
-  if (!g.history.empty()) append(g.history, gate::history_line(o));
   if (otava) {
     // The limit was checked before the session, whose own line must not make the export fail.
     otava.write(
@@ -386,8 +386,7 @@ report::output open_gate(const std::filesystem::path& file) {
 }
 
 int run_gate(const context& c, gate_options& g) {
-  const std::string session = fmt::format("gate-{}", compact_utc(wall_time_ns()));
-  runner runs(c, g, "gate", std::filesystem::path(g.output.out) / session);
+  runner runs(c, g, "gate");
   const std::string job = std::filesystem::path(g.job.empty() ? replay_job : g.job).stem();
   // A dashboard would otherwise go on showing the previous gate.
   runs.export_conclusion({metrics::add_gate, {{"job", job}, {"invalid", true}}});

@@ -424,7 +424,7 @@ int table_maker::finish() {
 }
 
 int run_table(const context& c, table_options& g) {
-  runner runs(c, g, "table", g.output.out);
+  runner runs(c, g, "table");
   return runs.conduct("", "lockmark table", [&] {
     complete_options(c.known, g);
     return table_maker(c, g, runs).make();

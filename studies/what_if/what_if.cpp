@@ -10,7 +10,6 @@
 #include "harness/effects/effects.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/text/text.hpp"
-#include "harness/result/result_json.hpp"
 #include "harness/trace/spool.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "runner/execution/traces.hpp"
@@ -226,8 +225,7 @@ void experiment(cli::runner& runs, const cli::planned_run& plan, const request& 
     for (const verdicts::obligation& failure : e.failures().all()) kept.record(failure);
     verdicts::add_conclusion(content, kept);
   }
-  cli::save(done.folder / "run.json", run::dump(content));
-  done.written = {done.written.name, std::move(content)};
+  runs.save_run(done, std::move(content));
 }
 
 }  // namespace lockmark::what_if

@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -19,6 +20,7 @@
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/saving/junit_names.hpp"
+#include "runner/saving/latest_result.hpp"
 #include "runner/saving/result_index.hpp"
 #include "studies/faults/faults_command.hpp"
 #include "studies/gate/report/trend.hpp"
@@ -136,6 +138,16 @@ std::string report_of_runs(const context& c, const report_options& g,
       report::output_of_runs(report::ranked(std::move(rows)), g.view.in, g.view.wide), g);
 }
 
+// `DIR/*/` matches the folder of each command, and also the links to its runs.
+bool repeats_run_folders(const std::filesystem::path& folder, const std::vector<std::string>& all) {
+  return is_command_folder(folder) && std::ranges::any_of(all, [&](std::filesystem::path other) {
+           if (!other.has_filename()) other = other.parent_path();
+           std::error_code missing;
+           return has_file(other / "run.json") &&
+                  equivalent(absolute(other).parent_path(), folder / "..", missing);
+         });
+}
+
 std::string report_text(const context& c, const report_options& g) {
   if (g.timeline) {
     if (g.format == "csv" && g.runs.size() == 1) return report::timeline_csv(g.runs[0]);
@@ -151,6 +163,7 @@ std::string report_text(const context& c, const report_options& g) {
   std::vector<saved_result> results;
   std::vector<std::filesystem::path> runs;
   for (const std::string& path : g.runs) {
+    if (repeats_run_folders(path, g.runs)) continue;
     if (auto result = find_result(path)) {
       results.push_back(std::move(*result));
     } else {

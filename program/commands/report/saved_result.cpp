@@ -9,6 +9,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "runner/saving/command_ledger.hpp"
+#include "runner/saving/latest_result.hpp"
 #include "runner/saving/result_index.hpp"
 #include "studies/audit/audit_command.hpp"
 #include "studies/capacity/capacity_command.hpp"
@@ -36,6 +37,10 @@ std::vector<saved_result> results_in(const std::filesystem::path& folder) {
   return all;
 }
 
+saved_result latest_in(const std::filesystem::path& folder, const std::string& command) {
+  return {command, latest_folder(folder, command) / (command + ".json")};
+}
+
 report::output read_result(const context& c, const saved_result& saved, const result_view& view) {
   const std::filesystem::path& file = saved.file;
   if (saved.command == "table") return read_table(file.parent_path()).output(view.in, view.wide);
@@ -53,7 +58,7 @@ std::optional<saved_result> find_result(const std::filesystem::path& path) {
     for (const char* command : commands_with_results) {
       const std::string name = fmt::format("{}.json", command);
       if (path.filename() != name && path.filename() != index_file({}, command)) continue;
-      return saved_result{command, (path.has_parent_path() ? path.parent_path() : ".") / name};
+      return latest_in(path.has_parent_path() ? path.parent_path() : ".", command);
     }
     return std::nullopt;
   }
@@ -64,7 +69,8 @@ std::optional<saved_result> find_result(const std::filesystem::path& path) {
       std::ranges::copy(results_in(folder), std::back_inserter(found));
     }
   }
-  if (found.size() <= 1) return found.empty() ? std::nullopt : std::optional(found.front());
+  if (found.empty()) return std::nullopt;
+  if (found.size() == 1) return latest_in(found.front().file.parent_path(), found.front().command);
   throw usage_error("{} contains several results; choose from {}", path.string(),
                     joined(found, [](const saved_result& r) { return r.file.string(); }));
 }
