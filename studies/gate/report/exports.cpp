@@ -56,7 +56,7 @@ std::string otava_csv(const std::vector<history_record>& history) {
     }
   };
   for (const history_record& r : history) {
-    if (r.time.empty()) continue;
+    if (r.time.empty() || r.candidate_values.empty()) continue;
     csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
                        otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
     add_values(r, before);

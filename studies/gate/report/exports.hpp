@@ -9,7 +9,7 @@
 namespace lockmark::gate {
 
 // CSV for Apache Otava, which rejects empty cells. A value that a session did not measure is `nan`.
-// Sessions that ended before their first run are left out.
+// Sessions that measured nothing are left out, because Otava finds no change near a `nan`.
 std::string otava_csv(const std::vector<history_record>& history);
 
 // For the `customSmallerIsBetter` tool of github-action-benchmark. Throughput and success rate are

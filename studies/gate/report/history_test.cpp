@@ -62,7 +62,7 @@ TEST(gate_history, exports_only_measured_values_to_otava) {
   const std::string csv = otava_csv(parse_history(
       history_line(session_with("a", {{"acquire_p50", 1}})) + history_line(never_started) +
       history_line(session_with("b", {{"acquire_p50", 2}, {"acquire_p99", 7}})) +
-      history_line(session_with("c", {{"acquire_p50", 3}}))));
+      history_line(session_with("z", {})) + history_line(session_with("c", {{"acquire_p50", 3}}))));
   EXPECT_THAT(csv,
               AllOf(HasSubstr("verdict,acquire_p50,acquire_p99,throughput,"),
                     HasSubstr(",a,contended,exec/lock on redis://127.0.0.1:6380,PASS,1.0,nan,nan,"),
