@@ -105,7 +105,9 @@ TEST_F(outputs, of_stdout_and_stderr_keep_their_order_in_one_file) {
                              lockmark({}).front(), out(), both)},
                 dir_.path());
   EXPECT_TRUE(passed_or_noisy(shell.wait(run_limit)));
-  EXPECT_THAT(read_text(both), EndsWith(fmt::format("\ntable and run folders: {}\n", out())));
+  const std::string own = read_json(fs::path(out()) / "table_runs.json").at("folder");
+  EXPECT_THAT(read_text(both),
+              EndsWith(fmt::format("\ntable and run folders: {}/{}\n", out(), own)));
 }
 
 TEST_F(outputs, junit_of_a_table_that_never_began) {

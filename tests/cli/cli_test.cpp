@@ -221,7 +221,7 @@ TEST_F(runs, become_a_page) {
   std::vector<std::string> report{"report", "--format", "html"};
   std::map<std::string, int> valid_runs;
   for (const auto& entry : fs::directory_iterator(out())) {
-    if (!entry.is_directory()) continue;
+    if (!entry.is_symlink()) continue;
     report.push_back(entry.path());
     const auto saved = read_json(entry.path() / "run.json");
     if (saved["verdict"]["valid"] == true) ++valid_runs[saved["run"]["lock"]];

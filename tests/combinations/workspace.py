@@ -89,7 +89,9 @@ class Workspace:
         return done.stdout
 
     def index_file(self, out):
-        return next((self.path / out).glob("**/*_runs.json"), None)
+        """The index in the command's own folder, which is `out` or its only such subfolder."""
+        folder = self.path / out
+        return next(folder.glob("*/*_runs.json"), None) or next(folder.glob("*_runs.json"), None)
 
     def index(self, out):
         file = self.index_file(out)

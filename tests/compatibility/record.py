@@ -86,7 +86,7 @@ def anonymized(text, host, directory):
 
 def store_files(lockmark, release):
     host = json.loads(lockmark.read("run/*/run.json"))["provenance"]["host"]
-    for pattern in ("run/*/*", "table/*/*", "table/table_runs.json", "gate/*/gate.json",
+    for pattern in ("run/*/*", "table/[0-9]*/*", "table/table_runs.json", "gate/*/gate.json",
                     "gate/*/*/run.json", "faults/*/run.json", "history.jsonl",
                     "results/**/*.json", "results/**/*.csv", "results/**/accept.txt"):
         for file in lockmark.directory.glob(pattern):

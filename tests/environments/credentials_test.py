@@ -226,8 +226,7 @@ class Quick(Case):
                           "redis/lua", "--repeats", "1",
                           "--password-command=cat secret", "--out", "table")
         self.assert_passed_or_noisy(table)
-        [index] = [f for f in (self.path / "table").glob("*.json") if '"options"' in f.read_text()
-                   and "directory" in json.loads(f.read_text())]
+        [index] = self.path.glob("table/*/table_runs.json")
         self.assertNotIn("cat secret", index.read_text())
         saved = json.loads(index.read_text())
         saved["options"].append("--password-command=touch${IFS}ran")

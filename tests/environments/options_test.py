@@ -157,12 +157,9 @@ class Quick(Case):
         self.assertRegex(self.refusal("table", "--locks", "lua,setnx", "--set", "lock=redis/getset"),
                          "--set lock: cannot be combined with --locks")
 
-    def test_the_defaults_that_an_older_gate_passes_are_not_refused(self):
-        (self.path / "ramp.yaml").write_text(
-            "load: {loop: open, stages: [{duration: 1s, target: 50/s}]}")
-        settings = ("seed=3", "stop.samples=370", "stop.duration=1s", "warmup=0s", "floor=50ms")
-        self.assert_passed_or_noisy(self.call("run", "ramp.yaml", "--quiet", "--on", "memory:",
-                                              *(f"--set={setting}" for setting in settings)))
+    def test_a_user_who_passes_the_arguments_of_a_gate_is_not_taken_for_one(self):
+        run = ("run", "spike", "--quiet", "--explain", "--set=seed=1", "--set=stop.duration=3s")
+        self.assertEqual(self.refusal(*run, "--set=floor=50ms"), self.refusal(*run))
 
     def test_a_long_round_trip_does_not_fail_the_first_contact(self):
         done = self.call("run", "one_client", "--on", self.redis.url, "--set", "rtt=300ms",

@@ -24,7 +24,7 @@ class ResumeCase(Case):
         """Makes the folder `results`, and returns its index."""
         done = self.call(*(command or TABLE), "--out", "results", user=user)
         self.assert_passed_or_noisy(done)
-        [index] = (self.path / "results").glob("**/*_runs.json")
+        [index] = (self.path / "results").glob("*/*_runs.json")
         return index
 
     @staticmethod
@@ -44,7 +44,7 @@ class ResumeCase(Case):
         """Replaces each result file with a link, and resumes the command."""
         shutil.rmtree(self.path / "results", ignore_errors=True)
         self.call(command, *options, "--out", "results", user="them")
-        [index] = (self.path / "results").glob("**/*_runs.json")
+        [index] = (self.path / "results").glob("*/*_runs.json")
         self.edit(index, exit_status=None)
         victim = self.path / "victim"
         victim.write_text("precious")

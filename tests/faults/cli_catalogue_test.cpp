@@ -66,7 +66,7 @@ TEST_F(catalogue_of_faults, finds_a_lease_too_short_violated) {
   std::vector<std::string> words;
   std::vector<int> seeds;
   for (const auto& entry : std::filesystem::directory_iterator(dir_ / "out")) {
-    if (!entry.is_directory()) continue;
+    if (!entry.is_symlink()) continue;
     words.push_back(entry.path().string());
     seeds.push_back(read_json(entry.path() / "run.json").at("run").at("seed").get<int>());
   }

@@ -124,7 +124,8 @@ TEST_F(input, csv_cells_are_never_formulas) {
   const std::string csv = table("=1+1: 'memory:'\n'@SUM(1,2)': 'memory:'\n", {"--format", "csv"});
   EXPECT_THAT(csv, AllOf(HasSubstr(",'=1+1,"), HasSubstr(",\"'@SUM(1,2)\",")));
   EXPECT_EQ(read_text(dir_ / "runs/table.csv"), csv);
-  write("history", R"({"time": "now", "job": "=1+1", "candidate_values": {}})" + std::string("\n"));
+  write("history", R"({"time": "now", "job": "=1+1", "candidate_values": {"throughput": 1}})"
+                   "\n");
   output({"gate", job_, "--on", "memory:", "--candidate", "hold=5ms", "--quick", "--block", "500ms",
           "--metrics", "commands_per_acquire", "--history", "history", "--otava", "otava.csv"});
   EXPECT_THAT(read_text(dir_ / "otava.csv"), HasSubstr("now,,'=1+1,"));

@@ -89,7 +89,7 @@ TEST_F(tables, are_made_in_turns_and_gone_on_with) {
   ASSERT_EQ(after.size(), 8u);
   EXPECT_EQ(after[5], measured[5]);
 
-  fs::remove_all(out() / after[0].at("run").get<std::string>());
+  fs::remove_all(fs::canonical(out() / after[0].at("run").get<std::string>()));
   EXPECT_TRUE(passed_or_noisy(two_locks("4", "--resume")));
   EXPECT_EQ(runs_made().size(), 9u);
 }

@@ -55,7 +55,7 @@ class Measuring(Case):
     def table(self, *arguments):
         done = self.call("table", *arguments, *BRIEF, "--duration", "1s", "--repeats", "1",
                          "--out", "table")
-        files = list(self.path.glob("table/**/table.csv"))
+        files = list(self.path.glob("table/table.csv"))
         self.assertEqual(len(files), 1, done.text)
         return {row["lock"]: row for row in csv.DictReader(files[0].read_text().splitlines())}, done
 
