@@ -168,6 +168,12 @@ void cycle_load::plan_arrivals() {
                                            pace::playback(start_, speed));
   }
   schedule& ahead = *schedule_;
+  const std::int64_t end_ns = stage_.window.end_ns.load();
+  if (!ahead.next && ahead.arrivals.can_resume() && end_ns != window::never) {
+    ahead.arrivals.resume();
+    ahead.playing = pace::playback(from_ns(end_ns), speed);
+    ahead.next = ahead.arrivals.next();
+  }
   const time_point now = stage_.where.now();
   const time_point horizon = now + planning_lead;
   plan_arrivals_until(ahead, horizon);

@@ -490,13 +490,23 @@ task<time_point> worker::wait_for_stage(client_slot& s, time_point ready) {
   co_return co_await pause_until(s, active);
 }
 
-// Calls a client for every arrival of the schedule, at its intended time and never earlier.
 task<void> worker::dispatch() {
   for (const auto& s : slots_) idle_.push_back(s.get());
   std::ranges::sort(idle_, {}, &client_slot::rank);
+  pace::arrivals plan(setup_.job, mine_, setup_.window.is_paced());
+  co_await play(plan, start_);
+  if (!plan.can_resume()) co_return;
+  while (!stopping_ && setup_.window.end_ns.load() == window::never) {
+    co_await loop_.sleep_for(speed_check_every);
+  }
+  plan.resume();
+  co_await play(plan, from_ns(setup_.window.end_ns.load()));
+}
+
+// Calls a client for every arrival of the schedule, at its intended time and never earlier.
+task<void> worker::play(pace::arrivals& plan, time_point start) {
   const bool is_paced = setup_.window.is_paced();
-  pace::arrivals plan(setup_.job, mine_, is_paced);
-  pace::playback playing(start_, is_paced ? setup_.window.speed.load() : 1);
+  pace::playback playing(start, is_paced ? setup_.window.speed.load() : 1);
   std::uint64_t arrivals = 0;
   for (auto next = plan.next(); next && !stopping_;) {
     if (is_paced) follow_speed(playing, next->due);

@@ -116,6 +116,7 @@ class worker {
   task<void> closed_loop(client_slot& s);
   task<time_point> wait_for_stage(client_slot& s, time_point ready);
   task<void> dispatch();
+  task<void> play(pace::arrivals& plan, time_point start);
   task<void> serve(client_slot& s);
   task<void> make_attempts(client_slot& s, due first);
   task<void> heartbeat();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace lockmark::pace {
 namespace {
@@ -18,6 +19,7 @@ arrivals::arrivals(const config::job& job, share mine, bool endless)
       mine_(mine),
       endless_(endless),
       schedule_(job.trace_spool.empty() ? schedule_of(job, mine) : schedule::closed()) {
+  if (!job.stages.empty()) last_per_s_ = config::stages_of(job).stages.back().to_per_s;
   if (job.trace_spool.empty()) return;
   range_ = trace_.emplace(job.trace_spool).range(job.trace_from, job.trace_to);
 }
@@ -29,6 +31,14 @@ std::optional<arrival> arrivals::next() {
   const auto due = schedule_.next();
   if (!due) return std::nullopt;
   return arrival{.due = *due, .number = number, .key = {}, .hold = {}};
+}
+
+void arrivals::resume() {
+  constexpr duration period = std::chrono::hours{1};
+  const double events = std::exchange(last_per_s_, 0) * to_seconds(period);
+  const config::rate last{.events = std::llround(std::ceil(events)), .per = period};
+  schedule_ = job_->loop == config::loop_kind::open ? schedule::constant(last, mine_)
+                                                    : schedule::poisson(last, mine_, job_->seed);
 }
 
 std::optional<arrival> arrivals::next_traced(trace::spool_reader& rows, std::uint64_t number) {

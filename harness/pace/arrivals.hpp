@@ -23,6 +23,11 @@ class arrivals {
   // Nothing after the last arrival.
   std::optional<arrival> next();
 
+  // Whether the job has stages that end at a rate above zero, and that rate is not yet resumed.
+  bool can_resume() const { return last_per_s_ > 0; }
+  // Continues at that rate for the cooldown, with offsets from zero. REQUIRES: can_resume().
+  void resume();
+
  private:
   std::optional<arrival> next_traced(trace::spool_reader& rows, std::uint64_t number);
 
@@ -30,6 +35,7 @@ class arrivals {
   share mine_;
   bool endless_;
   std::uint64_t count_ = 0;
+  double last_per_s_ = 0;
   schedule schedule_;
   std::optional<trace::spool_reader> trace_;
   trace::row_range range_;
