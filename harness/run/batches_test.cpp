@@ -165,6 +165,26 @@ TEST(batches, check_the_hold_after_a_late_grant) {
   EXPECT_GE(to_json(broken)["fairness"]["longest_wait_ns"], 1'000'000'000);
 }
 
+// The other clients' grants pause for a lease only if the late one was real.
+TEST(batches, excuse_a_late_grant_only_if_its_lease_has_expired) {
+  const std::vector<std::string> job{"keys=one", "wait=100ms", "command_timeout=100ms",
+                                     "lease=300ms"};
+  const result correct =
+      run_adapter(job, {.stalls_at = time_point{1s}, .stall = 1s, .stalls_in_reply = true});
+  EXPECT_EQ(correct.totals.counts[counter::doubt_deadline], 1U);
+  EXPECT_EQ(correct.violations(), 0U);
+  const result broken =
+      run_adapter(job, {.stalls_at = time_point{1s}, .stall = 1s, .grants_after_stall = true});
+  EXPECT_GT(broken.found.certain_violations, 0U);
+}
+
+TEST(batches, keep_the_load_for_a_grant_that_comes_after_the_window) {
+  const result r =
+      run_adapter({"keys=one", "wait=100ms", "command_timeout=100ms"},
+                  {.stalls_at = time_point{3900ms}, .stall = 1500ms, .grants_after_stall = true});
+  EXPECT_GT(r.found.certain_violations, 0U);
+}
+
 // The run lasts 4 s. A call that returns soon after it is only late.
 TEST(batches, are_invalid_if_one_client_hangs_to_the_end) {
   const std::vector<std::string> job{"keys=own", "wait=100ms", "command_timeout=100ms"};

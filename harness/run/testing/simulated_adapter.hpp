@@ -23,6 +23,7 @@ struct adapter_script {
   time_point stalls_at = time_point::max();  // its next acquire takes `stall` longer
   duration stall{};
   bool grants_after_stall = false;  // without asking the lock
+  bool stalls_in_reply = false;     // after the lock has answered, instead of before
   duration reply_time{};            // of each exchange
 };
 
@@ -37,6 +38,11 @@ class simulated_adapter final : public external_session, private cycle_session {
   task<outcome<grant>> acquire(request r) override {
     duration takes = script_.call_time;
     if (loop_.now() >= script_.stalls_at) takes += std::exchange(script_.stall, {});
+    if (script_.stalls_in_reply && takes > script_.call_time) {
+      const auto answer = co_await lock_->acquire(r);
+      co_await loop_.sleep_for(takes);
+      co_return answer;
+    }
     co_await loop_.sleep_for(takes);
     const bool fails_open = script_.grants_after_stall && takes > script_.call_time;
     if (script_.grants_always || fails_open) co_return grant{};
