@@ -12,7 +12,7 @@ BEST_GRADE_WITH = {"violation": "fail", "stuck": "fail", "many errors": "undecid
 
 def limit_is_met(record, metric, bound):
     """None if the record leaves it open."""
-    attempts = [a for a in record.attempts if a.start >= 0]
+    attempts = [a for a in record.before_cooldown if a.start >= 0]
     if metric == "recovery":
         if not record.harmful:
             return None
@@ -26,7 +26,7 @@ def limit_is_met(record, metric, bound):
         if any(not a.granted or a.end - a.start > bound for a in attempts):
             return False
         is_exact = record.job["load"].keys() <= {"instances", "clients", "think"}
-        return True if is_exact and not record.stalls and attempts == record.attempts else None
+        return True if is_exact and not record.stalls and attempts == record.before_cooldown else None
     if record.attempts_due > len(attempts) and metric == "success_rate":
         return None
     value = true_tps(record) if metric == "tps" else statistics.mean(a.granted for a in attempts)
@@ -50,7 +50,7 @@ def check_grade(case, record, run, expected):
     if grade == "fail" and "refuted" not in states and (
             expected["violation"] == expected["stuck"] == MUST_NOT):
         yield f"grade: {headline}, for a correct lock"
-    granted = sum(a.granted for a in record.attempts) / max(1, len(record.attempts))
+    granted = sum(a.granted for a in record.before_cooldown) / max(1, len(record.before_cooldown))
     if grade == "pass" and granted < 0.85 and not record.harmful:
         yield f"grade: PASS, although {granted:.0%} of the attempts were granted"
     is_calm = granted == 1 and not (record.stalls or record.harmful or case.limit) and all(

@@ -44,6 +44,9 @@ class Commands(unittest.TestCase):
     def test_ramps_of_clients_and_limited_retries(self):
         self.play("shape", range(16))
 
+    def test_a_short_run_has_the_steady_success_rate(self):
+        self.play("steady", range(6))
+
     def test_faults(self):
         self.play("faults", range(20))
 

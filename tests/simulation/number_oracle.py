@@ -1,6 +1,7 @@
 """Compares the numbers in a run.json with the record. Each check yields what is wrong."""
 import itertools
 import math
+import statistics
 from collections import Counter
 
 from record import total, without
@@ -29,7 +30,7 @@ def check_counts(record, run):
     is_crowded = len(busy) >= record.participant.count(0) and "loop" in record.job.get("load", {})
     backlog = record.window if is_crowded else 0
     first = 0.001 + stalled + backlog if record.attempts[0].start < 0 else 0
-    possible = [a for a in record.attempts if a.start >= 0]
+    possible = [a for a in record.before_cooldown if a.start >= 0]
     certain = [a for a in possible if first <= a.start < record.window - 1e-6
                and a.end < record.death[a.client] - LOST_WITH_DEATH - total_stall(record)]
     counts = run["counts"]
@@ -54,21 +55,27 @@ def check_counts(record, run):
                            counts["granted"] / (counts["attempts"] + counts["dropped"]))
     if counts["attempts"] == len(possible) and not unsent:
         yield from check_percentiles(record, run, possible)
-        if possible == record.attempts and min(record.death) == math.inf:
+        if possible == record.before_cooldown and min(record.death) == math.inf:
             yield from check_calls(record, run)
 
 
+def steady_success_rate(record, wait):
+    """Of the attempts that began a timeout before the window's end, and so met the full load."""
+    return statistics.mean(a.granted for a in record.attempts if 0 <= a.start < record.window - wait)
+
+
 def check_calls(record, run):
-    """For a run in which every call counts."""
-    ended = Counter((c.operation, c.ending) for c in record.calls)
+    """For a run in which every call before the cooldown counts."""
+    calls = [c for c in record.calls if c.sent < record.cooldown_from[c.client]]
+    ended = Counter((c.operation, c.ending) for c in calls)
     right = {"release_doubt": ended["release", "doubt"], "renewals": ended["renew", "done"],
              "release_unavailable": ended["release", "unavailable"]}
     if "operations" not in record.job:
         right["release_not_owner"] = ended["release", "not owner"]
-        right["tries"] = sum(c.operation == "acquire" for c in record.calls)
+        right["tries"] = sum(c.operation == "acquire" for c in calls)
     for name, count in right.items():
         yield from outside(name, run["counts"][name], count)
-    operations = record.attempts + [c for c in record.calls if c.operation != "acquire"]
+    operations = record.before_cooldown + [c for c in calls if c.operation != "acquire"]
     yield from outside("failed operations", run["verdict"]["errors"]["failed_operations"],
                        sum(each.ending in ("doubt", "unavailable") for each in operations))
 

@@ -24,6 +24,7 @@ import load_shapes
 import noisy_hosts
 import peaks
 import planted_causes
+import steady_state
 import writes
 from finding_oracle import EITHER, MUST
 from record import Record
@@ -33,6 +34,7 @@ EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play
                "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
                "peak": peaks.play_peak, "write": writes.play_run,
                "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape,
+               "steady": steady_state.play_short_run,
                "explain": explanation_oracle.play_system}
 
 
