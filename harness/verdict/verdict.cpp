@@ -158,8 +158,9 @@ std::string verdict::answer(language in) const {
   const std::optional<obligation> fact = main_fact();
   if (!fact) return headline(in);
   std::string text = sentence_of(*fact, in);
-  const std::size_t others = findings_.size() - (fact->is_note() ? 0 : 1);
-  if (others > 0) text = text_of({"verdict_more", {text, std::to_string(others)}}, in);
+  if (fact->is_note()) return text_of({"verdict_fact_first", {text, headline(in)}}, in);
+  if (findings_.size() > 1)
+    text = text_of({"verdict_more", {text, std::to_string(findings_.size() - 1)}}, in);
   if (has_held(obligations_)) text = text_of({"verdict_fact_held", {text}}, in);
   return text_of({"verdict_fact_first", {text, word(in)}}, in);
 }

@@ -48,7 +48,8 @@ TEST(verdict, the_answer_says_that_nothing_contended_also_on_a_busy_machine) {
   EXPECT_TRUE(conclude(idle).is_green());
   EXPECT_TRUE(conclude(idle).answer().ends_with("nothing contended (PASS)"));
   idle.refute(kind::full_speed, "the machine was busy");
-  EXPECT_TRUE(conclude(idle).answer().starts_with("mutual exclusion was not tested"));
+  EXPECT_TRUE(conclude(idle).answer().ends_with(
+      "nothing contended (PASS with reservations: the machine was busy)"));
 }
 
 TEST(verdict, is_never_green_by_default) {

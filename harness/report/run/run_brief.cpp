@@ -219,7 +219,7 @@ class brief_entries {
   void add_measurement() {
     screen_entry& entry = copy("figures");
     entry.label = "measurement";
-    if (!verdict_.main_fact()) std::erase(entry.items, "- " + verdict_.reason());
+    std::erase(entry.items, "- " + verdict_.reason());
     for (const message& reason : row_.reasons) {
       const bool is_summarized = (row_.valid || row_.only_noise) && is_noise(reason.type());
       if (is_summarized || reason.is(finding_type::idle_key))
