@@ -296,7 +296,8 @@ class auditor {
   void doubt_stray_errors(audit_result& result) const {
     for (const auto& [cause, finding] : bench_.stray_errors) {
       const auto has_shown = [&cause](const case_entry& e) {
-        return e.attempts.errors().contains(cause);
+        return e.attempts.errors().contains(cause) ||
+               std::ranges::contains(e.attempts.failure().clues, cause);
       };
       if (std::ranges::any_of(runner_.entries(), has_shown)) continue;
       const std::string text = "outside the cases, " + finding + "; see adapter.log";

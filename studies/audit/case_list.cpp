@@ -13,6 +13,9 @@
 namespace lockmark::audit {
 namespace {
 
+// It runs whatever --case selects if the calibration has seen a waiter fail.
+constexpr std::string_view basic_waiter_case = "waiter.woken";
+
 // PHASE.FAULT.N stands for every number.
 bool is_selected(const std::string& glob, const std::string& id) {
   if (matches_glob(glob, id)) return true;
@@ -129,7 +132,8 @@ task<std::vector<case_entry>> case_list::find(bool may_record) {
   std::vector<case_entry> all;
   for (const auto& group : groups) {
     for (const audit_case& c : group) {
-      if (is_wanted(c.id)) all.push_back({c});
+      if (is_wanted(c.id) || (about.has_broken_waiter && c.id == basic_waiter_case))
+        all.push_back({c});
     }
   }
   for (const std::string& id : sequence_ids()) {

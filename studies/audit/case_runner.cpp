@@ -174,6 +174,8 @@ task<void> case_runner::run_attempt(case_entry& e) {
     stage on(bench_, e.which.id, needs_isolation(bench_.about(), e, entries_.size() == 1));
     done = co_await on.play(e.which.play);
     playing_since = std::max(began, on.joined_at());
+    if (done.is == verdict::fail && !on.step_ends.empty())
+      co_await check_blame(e, on.step_ends, done);
   }
   // The data of a client that was just replaced would expire during the next counts.
   const subject& about = bench_.about();
@@ -198,6 +200,21 @@ task<void> case_runner::run_attempt(case_entry& e) {
   for (; e.outstanding < needed; ++e.outstanding) queue_.push_front(&e);
   e.is_done = e.outstanding == 0;
   if (on_progress) on_progress();
+}
+
+// The rules blame a fault for whatever follows it. A control repeats the steps without the fault.
+// If it fails with the same symptom, the fault is not the cause, and the control's finding counts.
+task<void> case_runner::check_blame(const case_entry& e, std::vector<duration> step_ends,
+                                    attempt& failed) {
+  if (failed.is_fault_free || needs_fault_.contains(failed.finding) || is_stopping()) co_return;
+  stage on(bench_, e.which.id, needs_isolation(bench_.about(), e, entries_.size() == 1));
+  on.control_step_ends = std::move(step_ends);
+  attempt control = co_await on.play(e.which.play);
+  if (control.is == verdict::fail && control.symptom == failed.symptom) {
+    failed = std::move(control);
+  } else if (control.is != verdict::inconclusive) {
+    needs_fault_.insert(failed.finding);
+  }
 }
 
 void case_runner::count_attempt(case_entry& e, attempt done, bool during_stall) {

@@ -59,6 +59,7 @@ class case_runner {
   task<void> run_once(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due);
   task<void> run_lane();
   task<void> run_attempt(case_entry& e);
+  task<void> check_blame(const case_entry& e, std::vector<duration> step_ends, attempt& failed);
   void count_attempt(case_entry& e, attempt done, bool during_stall);
   task<void> shrink_failure(case_entry& e, time_point end);
 
@@ -68,6 +69,7 @@ class case_runner {
   std::deque<case_entry*> queue_;
   std::function<std::optional<case_entry>()> more_;
   symptom_pool symptoms_;
+  std::set<std::string> needs_fault_;  // the findings that a control did not repeat
   wait_queue has_work_;
   std::uint32_t running_ = 0;
   bool has_ended_ = false;

@@ -32,7 +32,8 @@ task<void> play_load(stage& s, std::function<void()> load) {
   try {
     co_await s.in_thread(std::move(load));
   } catch (const failed_session& e) {
-    if (s.about().is_external) s.run().abort(e.what());
+    if (s.about().is_external && !s.run().is_stopping())
+      s.adopt({.calls = {{.error = e.what(), .has_crashed = true}}});
     throw;
   }
   if (s.run().is_stopping()) stage::give_up("the audit was stopped");

@@ -71,6 +71,7 @@ judgement check_safety(const lock_contract& lock, const history& h) {
   judgement found;
   const evidence e{lock, h, holds_in(lock, h)};
   apply_safety_rules(e, found);
+  if (lock.is_under_load) check_crashes(e, found);
   if (lock.is_under_load && !lock.follows_conventions) check_early_refusals(e, found);
   return by_severity(std::move(found));
 }
@@ -105,6 +106,21 @@ std::string cause_of(const history& h, const violation& v) {
   if (v.broken != rule::leftover || (fault_during(h, c) == nullptr && !c.was_kept_out()))
     return cause;
   return leftover_cause(h, c, c.ended);
+}
+
+std::string_view symptom_of(const history& h, const violation& v) {
+  if (v.broken == rule::recovery && std::ranges::any_of(h.calls, &call_record::has_crashed))
+    return "crash";
+  switch (v.broken) {
+    case rule::harm:
+    case rule::exclusion:
+    case rule::renewal: return "a hold ends early";
+    case rule::leftover:
+    case rule::stall:
+    case rule::recovery:
+    case rule::wake_up: return "a client is kept out";
+    default: return name_of(v.broken);
+  }
 }
 
 std::vector<std::string> clues_to(const history& h, const judgement& found) {

@@ -96,8 +96,14 @@ judgement check_safety(const lock_contract& lock, const history& h);
 // The cause of a violation that a call on another key has brought about.
 inline constexpr std::string_view crossed_keys = "a call on one key affects another key";
 
+// The clue that all crashes without a fault share.
+inline constexpr const char* fault_free_crash = "the client's process ends without any fault";
+
 // Equal for violations that probably have the same cause.
 std::string cause_of(const history& h, const violation& v);
+
+// Equal for violations that look the same to an application, whichever call or fault is blamed.
+std::string_view symptom_of(const history& h, const violation& v);
 
 // Texts that link the first violation to other causes of the same bug: what else its culprit has
 // broken, and the request at which the fault struck. REQUIRES: there is a violation.

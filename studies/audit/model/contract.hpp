@@ -19,8 +19,9 @@ struct lock_contract {
   bool is_reentrant = false;
   bool is_fair = false;
   bool has_tokens = false;
-  bool waits = true;        // false: acquire tries once
-  bool has_timeout = true;  // false: acquire waits without a limit
+  bool waits = true;         // false: acquire tries once
+  bool should_wait = false;  // it tries once, although the adapter declares that it waits
+  bool has_timeout = true;   // false: acquire waits without a limit
   bool reports_validity = false;
   bool is_replicated = false;  // independent servers each get their own requests
   bool keeps_data = false;     // the servers do, in a restart or failover

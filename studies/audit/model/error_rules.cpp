@@ -125,6 +125,25 @@ violation programming_error(const call_record& c) {
           .is_conclusive = true};
 }
 
+violation crash_of(const evidence& e, const call_record& c) {
+  violation v{rule::recovery, "the client's process crashes after a fault", c.error, c.client,
+              e.h.now};
+  if (fault_before_end(e.h, c) != nullptr) return v;
+  if (e.h.former_victims.contains(c.process)) {
+    v.detail.insert(
+        0, "its fault was in an earlier case, so this case alone will not repeat the crash\n");
+    return v;
+  }
+  const bool was_waiting =
+      c.what == operation::acquire && std::ranges::any_of(e.holds, [&c](const hold& held) {
+        return held.grant->key == c.key && held.grant->client != c.client &&
+               held.given_up_at > c.began;
+      });
+  v.finding = was_waiting ? "a waiter ends its process without any fault" : fault_free_crash;
+  v.clue = fault_free_crash;
+  return v;
+}
+
 // Each kind of error is one violation, however often it occurs.
 void add_error(const evidence& e, violation v, std::string_view text, judgement& found) {
   error_count& seen = found.errors[cause_of(e.h, v)];
@@ -163,8 +182,6 @@ void judge_error(const evidence& e, const call_record& c, const hold* held, judg
 void check_crashes(const evidence& e, judgement& found) {
   const auto crashed = std::ranges::find_if(e.h.calls, &call_record::has_crashed);
   if (crashed == e.h.calls.end()) return;
-  if (fault_before_end(e.h, *crashed) == nullptr && !e.h.former_victims.contains(crashed->process))
-    return;
   // The helper has ended the process because of an error that is reported already.
   const auto is_last_error = [&crashed](const violation& v) {
     return v.is_conclusive && !v.is_transient && v.culprit->process == crashed->process;
@@ -176,12 +193,7 @@ void check_crashes(const evidence& e, judgement& found) {
   });
   const std::string_view error = uncaught_error_in(crashed->error);
   if (may_have_lost_lock && error.empty()) return;
-  const char* const remark =
-      fault_before_end(e.h, *crashed) != nullptr
-          ? ""
-          : "its fault was in an earlier case, so this case alone will not repeat the crash\n";
-  violation v{rule::recovery, "the client's process crashes after a fault", remark + crashed->error,
-              crashed->client, e.h.now};
+  violation v = crash_of(e, *crashed);
   if (error.empty()) return found.violations.push_back(std::move(v));
   v.is_conclusive = true;
   v.witness = &*crashed;

@@ -143,10 +143,14 @@ void check_early_refusals(const evidence& e, judgement& found) {
     const duration slack = e.lock.follows_conventions
                                ? duration{}
                                : std::max<duration>(std::chrono::seconds{1}, c.wait / 4);
-    const bool is_early = c.got == reply::timed_out && c.ended - c.began < c.wait - slack;
-    if (is_early && e.lock.waits && fault_before_end(e.h, c) == nullptr) {
+    const bool has_given_up =
+        e.lock.should_wait ? c.was_kept_out() : e.lock.waits && c.got == reply::timed_out;
+    if (has_given_up && c.ended - c.began < c.wait - slack && fault_before_end(e.h, c) == nullptr) {
       found.violations.push_back(
-          {rule::early_refusal, "acquire gives up before its timeout",
+          {rule::early_refusal,
+           e.lock.should_wait ? "acquire tries only once, although the adapter declares that it "
+                                "waits (\"server-side wait\")"
+                              : "acquire gives up before its timeout",
            fmt::format("is refused after {} of a timeout of {}", in_milliseconds(c.ended - c.began),
                        in_milliseconds(c.wait)),
            c.client, c.ended});

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/config/proxied.hpp"
+#include "studies/audit/model/checker.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -93,6 +94,12 @@ void bench::leave_lane() {
 std::uint32_t bench::next_keys(std::uint32_t count) {
   if (next_key_ + count > keys_) next_key_ = 0;
   return std::exchange(next_key_, next_key_ + count);
+}
+
+void bench::note_crash(const std::string& error) {
+  if (!about_.has_worked) return abort(error);
+  about_.has_crashed = true;
+  stray_errors.try_emplace(fault_free_crash, fault_free_crash);
 }
 
 void bench::remark(const std::string& text) {

@@ -103,7 +103,10 @@ class bench {
   void limit_reuse() { limits_reuse_ = true; }
   bool limits_reuse() const { return limits_reuse_; }
 
-  // Ends the audit with this error, because an adapter failed without any fault. The first counts.
+  // For a process that has ended without any fault. If the client has never worked, that is an
+  // error in the adapter, and ends the audit.
+  void note_crash(const std::string& error);
+  // Ends the audit with this error, because the adapter is unusable. The first counts.
   void abort(const std::string& error) {
     if (error_.empty()) error_ = error;
   }

@@ -95,13 +95,11 @@ task<void> try_waiting(stage& s) {
   lock.is_serial = !has_returned || (has_waited && other->record.ended >= first.ended);
   co_await waiter.finish(waiting, wait / 2);
   if (waiting->is_running() || has_waited) lock.kind.has = lock.kind.has | feature::server_wait;
-  // A waiter that gives up at once never meant to wait. One that gives up later has a bug.
+  // If a waiter gives up at once, the cases repeat its calls, so that they still find other bugs.
   if (first.was_kept_out() && first.ended - first.began < wait / 8 && s.has(feature::server_wait)) {
     lock.kind.has = lock.kind.has.without(feature::server_wait);
-    s.run().remark(
-        "the adapter declares \"server-side wait\", but acquire tries only once, so the audit "
-        "repeats it; this is a bug if the library should wait, and otherwise the adapter must not "
-        "declare that feature");
+    lock.should_wait = lock.has_broken_waiter =
+        lock.client.lists_features || !lock.kind.takes_any_option;
   }
   // The waiter has left before the holder does, unless it has no timeout.
   co_await waiter.finish(waiting, wait);
@@ -139,6 +137,7 @@ task<std::string> try_client(bench& on) {
   }
   if (!false_grant.empty()) co_return std::string{};
   if (first.is == verdict::inconclusive) co_return first.finding;
+  on.calibrated().has_worked = true;
   if (on.about().hides_keys && !on.about().in_process && !on.about().bypasses_proxy) {
     const stage::script hashing = find_key_hash;
     co_await play_twice(on, hashing);
@@ -146,6 +145,7 @@ task<std::string> try_client(bench& on) {
   if (on.about().is_external && !on.about().has(feature::optimistic)) {
     const stage::script waiting = try_waiting;
     co_await play_twice(on, waiting);
+    if (on.about().has_crashed) on.calibrated().has_broken_waiter = true;
   }
   if (on.about().is_serial || on.about().bypasses_proxy) co_await on.close_sessions();
   if (on.about().bypasses_proxy) on.calibrated().in_process = true;

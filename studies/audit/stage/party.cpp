@@ -60,9 +60,10 @@ task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
     complete_record(c, ending, notes->stamp());
   } catch (const std::runtime_error& e) {
     c.crash = e.what();
-    if (is_watched && !in.is_spoiled && !in.is_disturbed) started.run.abort(c.crash);
-    if (is_watched && !in.is_spoiled) {
-      notes->events.calls.at(started.index).has_crashed = true;
+    if (is_watched && !in.is_spoiled && !started.run.is_stopping()) {
+      if (!in.is_disturbed) started.run.note_crash(c.crash);
+      // A shared process may have ended because of another case. This one is then repeated.
+      notes->events.calls.at(started.index).has_crashed = !in.profile.is_shared;
       notes->events.calls.at(started.index).error = c.crash;
     }
     in.is_spoiled = true;

@@ -39,10 +39,13 @@ class player {
     crowd_ = co_await join_crowd(stage_, plan_, clients_);
     for (const fault& f : plan_.faults)
       faults_.emplace_back(stage_, clients_, *cast_.at(f.client), f);
+    const std::vector<duration>& control = stage_.control_step_ends;
+    if (!control.empty()) stage_.note(cast_.front()->who, "the case is repeated without its fault");
+    began_ = now();
     for (std::size_t n = 0; n <= plan_.steps.size(); ++n) {
       const bool may_stop = n < plan_.steps.size() && plan_.steps[n].what == action::stop_if_flat;
       if (may_stop && !keeps_connecting(stage_.history_so_far())) break;
-      co_await play_step(n);
+      co_await play_timed_step(n);
       const judgement found = stage_.judge();
       if (!found.ends_case()) continue;
       const auto is_blocked = [](const violation& v) {
@@ -70,6 +73,16 @@ class player {
       if (!c->who.held_key()) co_await acquire(*c, key, false);
       c->renews = about().has_fixed_lease() && about().can_renew();
     }
+  }
+
+  // A control takes as long as the attempt that it repeats, so that leases end at the same steps.
+  task<void> play_timed_step(std::size_t n) {
+    // The step can end with an exception.
+    if (!faults_.empty()) stage_.step_ends.push_back(now() - began_);
+    co_await play_step(n);
+    if (!faults_.empty()) stage_.step_ends.back() = now() - began_;
+    const std::vector<duration>& control = stage_.control_step_ends;
+    if (n < control.size()) co_await clients_.work_until(began_ + control[n]);
   }
 
   task<void> play_step(std::size_t n) {
@@ -396,12 +409,25 @@ class player {
   std::vector<client*> cast_;
   crowd_by_key crowd_;
   std::deque<injector> faults_;
+  time_point began_{};  // of the first step
   std::string unexplained_;
 };
+
+// The first steps of the sequence without its faults. Calls that they have started still end.
+sequence control_of(sequence planned, std::size_t steps) {
+  planned.faults.clear();
+  planned.must_replace_session = false;
+  planned.steps.resize(std::min(planned.steps.size(), steps));
+  for (std::size_t n = 0; n < planned.cast.size(); ++n)
+    planned.steps.push_back({action::finish, static_cast<std::uint8_t>(n)});
+  return planned;
+}
 
 }  // namespace
 
 task<void> play_sequence(stage& s, sequence planned) {
+  if (!s.control_step_ends.empty())
+    planned = control_of(std::move(planned), s.control_step_ends.size());
   player the_player(s, std::move(planned));
   co_await the_player.play();
 }

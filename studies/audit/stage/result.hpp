@@ -54,6 +54,7 @@ struct attempt {
   std::vector<std::string> clues{};  // see clues_to
   std::set<std::size_t> patterns{};  // see patterns_in
   errors_by_cause errors{};
+  std::string_view symptom{};  // see symptom_of
 };
 
 struct case_result {

@@ -185,6 +185,7 @@ void stage::add_verdict(attempt& result) {
   for (auto& [cause, seen] : result.errors) seen.finding = notes_->log.cleaned(seen.finding);
   result.cause = cause_of(h, worst);
   result.clues = clues_to(h, found);
+  result.symptom = symptom_of(h, worst);
   if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
     result.finding = result.cause = about().false_grant;
   }
@@ -336,7 +337,8 @@ task<party> stage::join(role as) {
     skip("clients in one process do not exclude each other (see exclusion.one-process)");
   }
   if (lock.is_serial && as.clients > 1) skip("the adapter handles one request at a time");
-  const bool needs_own_process = as.is_victim || as.clients > 1 || lock.is_serial || is_isolated_;
+  const bool needs_own_process =
+      as.is_victim || as.clients > 1 || lock.is_serial || lock.has_crashed || is_isolated_;
   const session_profile profile{.kind = &kind_for(as.uses),
                                 .lease = as.lease,
                                 .session_timeout = session_timeout_for(lock, as.lease),

@@ -97,6 +97,12 @@ class stage {
   // Fails the attempt. Only for what a history cannot show, such as a driver's error messages.
   static void expect(bool condition, std::string_view finding);
 
+  // When each step of a sequence with faults ended, counted from the start of the first.
+  std::vector<duration> step_ends;
+  // If not empty, a sequence is played as a control: without its faults, and with the steps and
+  // times of these `step_ends`.
+  std::vector<duration> control_step_ends;
+
  private:
   std::optional<std::uint32_t> key_named_in(const wire_message& message) const;
   wire_message without_other_keys(const wire_message& message) const;

@@ -52,6 +52,7 @@ lock_contract contract_of(const subject& s, pace p) {
           .is_fair = s.has(feature::fair),
           .has_tokens = s.has(feature::fencing_token) && !s.has(feature::optimistic),
           .waits = s.has(feature::server_wait),
+          .should_wait = s.should_wait,
           .has_timeout = !s.client.has_no_timeout,
           .reports_validity = s.client.reports_validity || !s.is_external,
           .is_replicated = s.quorum,

@@ -47,7 +47,11 @@ struct subject {
   bool threads_collide = false;  // the reason is a bug, and not the adapter
 
   // What calibration found out about an external client.
-  bool takes_over_by_waiting = false;  // see lock_contract
+  bool has_worked = false;             // it has acquired and released a free lock
+  bool has_crashed = false;            // a process ended without a fault, so none is shared
+  bool has_broken_waiter = false;      // it crashed or gave up at once, which a case must show
+  bool should_wait = false;            // see lock_contract
+  bool takes_over_by_waiting = false;  // the same
   bool cannot_take_over = false;   // nobody gets the lock of a dead holder soon enough for a case
   duration own_lease{};            // the library uses it whatever it is asked for; zero if none
   duration own_session_timeout{};  // the same
