@@ -91,17 +91,12 @@ int runner::conduct(const std::string& suite, const std::string& name,
 void runner::check(config::job job, const std::string& target) const {
   refuse_hidden(job);
   present_trace(job, given_.output.quiet);
-  resolved_target expected;
-  expected.redacted = shown_target(target);
-  expected.form = expected_form(target);
-  // The URL of a pooler is that of a single server. The driver decides which locks work behind it.
-  if (expected.form.ends_with("-pgbouncer")) expected.form.erase(expected.form.find('-'));
+  const resolved_target expected = expected_target(target);
   if (uses_agents(given_.agents)) check_for_agents(expected);
   const catalogue& known = context_.known;
   const auto fits = [&](const lock_kind& lock) { return runs_on(lock, expected.form); };
   if (std::ranges::none_of(known.locks(), fits)) return;  // servers() reports the unknown name
-  if (target.starts_with("local:")) expected.local_name = target;
-  if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
+  if (uses_agents(given_.agents)) job.participants = 1;   // the clients need no memory here
   std::vector<std::string> errors;
   const auto collect = [&errors](const auto& check_part) {
     try {

@@ -21,6 +21,7 @@ void local_injector::check(const fault_plan& plan) const {
     check_servers(plan);
     if (!plan.with.empty()) check_participants(plan);
   }
+  if (!where_.planned_topology.empty()) return;
   if (uses_proxies(plan)) check_links(plan);
   if (faults::hits_one_link(plan)) check_link(plan);
 }
@@ -80,9 +81,10 @@ std::vector<std::string> local_injector::serving() const {
 
 void local_injector::check_servers(const fault_plan& plan) const {
   const std::string name = faults::name_of(plan);
-  const std::string topology = where_.own == nullptr ? "" : where_.own->info().topology;
+  const std::string topology =
+      where_.own == nullptr ? where_.planned_topology : where_.own->info().topology;
   const bool by_links = uses_proxies(plan);
-  if (where_.own == nullptr && !by_links) {
+  if (topology.empty() && !by_links) {
     throw usage_error(
         "faults: {} needs local servers (--on local:NAME); for other servers, supply your own "
         "commands with {{do: run, command: ..., undo: ...}}",
@@ -103,7 +105,7 @@ void local_injector::check_servers(const fault_plan& plan) const {
         "redis-cluster, mysql-replicated and postgres-replicated");
   }
   if (plan.who.starts_with("server ") || faults::hits_one_link(plan)) {
-    find_servers(plan);
+    if (where_.planned_topology.empty()) find_servers(plan);
   } else {
     check_role(plan, topology);
   }
@@ -117,7 +119,7 @@ void local_injector::check_servers(const fault_plan& plan) const {
 void local_injector::check_role(const fault_plan& plan, std::string_view topology) const {
   const bool follows = plan.who == "replica" || plan.who == "replicas";
   const bool by_role = follows || plan.who == "master" || plan.who == "leader";
-  if (by_role && where_.own == nullptr) {
+  if (by_role && topology.empty()) {
     throw usage_error(
         "faults: 'who: {}' works only with local servers; use 'who: server NAME' with one of {}",
         plan.who, fmt::join(serving(), ", "));

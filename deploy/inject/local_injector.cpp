@@ -54,6 +54,7 @@ local_injector::local_injector(environment where, const std::vector<fault_plan>&
   for (const fault_plan& plan : plans) check(plan);
   if (needs_of(plans).proxies || where_.latency.least > 0ns) {
     if (target) check_proxies_can_reach(*target);
+    if (where_.only_checks) return;
     network_ =
         std::make_unique<network>(servers_, where_.participants, where_.program, where_.latency);
   }

@@ -48,6 +48,8 @@ class local_injector final : public faults::injector {
     std::string key;                 // the run's first key in Redis: its master is "the master"
     faults::link_latency latency{};  // of the links between clients and servers
     std::string program = "/proc/self/exe";  // lockmark, which also serves as its own proxies
+    bool only_checks = false;                // the constructor starts no proxies
+    std::string planned_topology{};  // with only_checks: of local servers that are not running
   };
 
   // Starts proxies if a plan or the latency needs them. Throws usage_error as check() does, and

@@ -8,6 +8,8 @@
 #include <memory>
 #include <optional>
 
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/html/page.hpp"
 #include "harness/report/junit/junit.hpp"
 #include "harness/report/rows/row.hpp"
@@ -129,13 +131,51 @@ duration what_if_budget(const run_options& g) {
   return *budget;
 }
 
+std::string target_of_run(const context& c, const run_options& g, const config::job& job) {
+  if (g.target().empty() && !job.lock.empty()) return usual_target(c.known, job);
+  return target_for(g.required_target(), is_own_client(job.lock));
+}
+
+// The targets that --explain checks a job against. If the run would need --on, any target will do.
+std::vector<std::string> possible_targets(const context& c, const run_options& g,
+                                          const config::job& job) {
+  const bool implies_target =
+      !job.lock.empty() && !c.known.lock(job.lock).topologies.starts_with("exec");
+  if (implies_target || !g.target().empty()) return {target_of_run(c, g, job)};
+  std::vector<std::string> all;
+  for (const lock_kind& lock : c.known.locks()) {
+    for (const std::string& form : words_in(lock.topologies, " ")) {
+      if (form != "exec" && form != any_server_form)
+        all.push_back(form == "memory" ? "memory:" : "local:" + form);
+    }
+  }
+  return distinct(all);
+}
+
+// Throws what the run would throw before it contacts a server.
+void check_without_running(const context& c, const run_options& g, const config::job& job) {
+  const runner runs(c, g, "run");
+  check_limit_operations(read_limits(g.limits), job);
+  check_agent_options(g.agents);
+  run_request request;
+  request.job = job;
+  request.history = g.history;
+  std::exception_ptr first_error;
+  for (const std::string& target : possible_targets(c, g, job)) {
+    try {
+      runs.check(job, target);
+      return check_execution(c.known, target, request);
+    } catch (const std::runtime_error&) {
+      if (!first_error) first_error = std::current_exception();
+    }
+  }
+  std::rethrow_exception(first_error);
+}
+
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
   const auto limits = read_limits(g.limits);
   const duration budget = what_if_budget(g);
-  const bool can_choose = g.target().empty() && !plan.job.lock.empty();
-  const std::string target = can_choose
-                                 ? usual_target(c.known, plan.job)
-                                 : target_for(g.required_target(), is_own_client(plan.job.lock));
+  const std::string target = target_of_run(c, g, plan.job);
   runs.check(plan.job, target);
   check_limit_operations(limits, plan.job);
 
@@ -196,6 +236,7 @@ int run_one_job(const context& c, const run_options& g) {
   if (g.explain) {
     check_settings();
     preview_trace(plan.job);
+    check_without_running(c, g, plan.job);
     print_columns(explained({source.name(), plan.job}, idea_of(source.text().yaml)));
     if (g.what_if)
       print_result(fmt::format("--what-if then adds short runs for about {}.\n",

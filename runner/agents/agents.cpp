@@ -230,6 +230,10 @@ std::string text_of(const std::string& option, const std::string& file) {
   }
 }
 
+void check_agent_options(agent_options asked) {
+  if (asks_for_agents(asked)) check(asked);
+}
+
 std::unique_ptr<agent_group> gather_agents(const agent_options& asked, bool quiet) {
   if (!asks_for_agents(asked)) return nullptr;
   agent_options checked = asked;

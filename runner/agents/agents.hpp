@@ -31,6 +31,9 @@ bool supports_agents();
 // that nobody would start anew.
 std::vector<std::string> agent_arguments(const agent_options& asked);
 
+// Throws usage_error for options that gather_agents would refuse. Starts nothing.
+void check_agent_options(agent_options asked);
+
 // The text of an option's file. Throws usage_error, with both, if it cannot be opened.
 std::string text_of(const std::string& option, const std::string& file);
 

@@ -10,6 +10,8 @@ std::vector<std::string> agent_arguments(const agent_options&) {
   return {};
 }
 
+void check_agent_options(agent_options) {}
+
 std::unique_ptr<agent_group> gather_agents(const agent_options&, bool) {
   return nullptr;
 }

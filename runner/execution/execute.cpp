@@ -25,6 +25,7 @@
 #include "runner/execution/verdict_setup.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/jobs/row_labels.hpp"
+#include "runner/saving/hidden_values.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
@@ -93,12 +94,12 @@ void check_network(const resolved_target& where, const config::job& job) {
 }
 
 // Null for a job with neither faults nor a network of its own.
-std::unique_ptr<inject::local_injector> injector_for(resolved_target& where, const config::job& job,
-                                                     const std::string& run_id) {
+std::unique_ptr<inject::local_injector> injector_for(
+    resolved_target& where, const config::job& job, const std::string& run_id,
+    inject::local_injector::environment environment = {}) {
   const auto plans = faults::read_faults(job.faults);
   if (plans.empty() && job.rtt == 0s) return nullptr;
-  check_network(where, job);
-  inject::local_injector::environment environment;
+  if (environment.planned_topology.empty()) check_network(where, job);
   environment.own = where.own ? &*where.own : nullptr;
   environment.between = where.between.get();
   environment.url = where.url;
@@ -259,6 +260,31 @@ void check_for_agents(const resolved_target& where) {
   throw usage_error(
       "--agents: the target {} exists inside one process only; use a server, such as local:redis",
       where.redacted);
+}
+
+resolved_target expected_target(const std::string& target) {
+  resolved_target expected;
+  expected.redacted = shown_target(target);
+  expected.form = expected_form(target);
+  // The URL of a pooler is that of a single server. The driver decides which locks work behind it.
+  if (expected.form.ends_with("-pgbouncer")) expected.form.erase(expected.form.find('-'));
+  if (target.starts_with("local:")) expected.local_name = target.substr(target.find(':') + 1);
+  return expected;
+}
+
+void check_execution(const catalogue& known, const std::string& target, run_request e) {
+  check_local_name(target);
+  resolved_target where = expected_target(target);
+  const std::string planned = where.local_name;
+  if (planned.empty()) where = resolve_target(target);
+  const resolved_job resolved(known, where, e);
+  const std::string run_id = e.host->next_run_id();
+  injector_for(where, e.job, run_id,
+               {.url = {}, .key = {}, .only_checks = true, .planned_topology = planned});
+  // A driver checks its options when it is made, and contacts its servers only later.
+  if (!planned.empty()) return;
+  resolved.lock.make({where.url, names_of(e.job, run_id), resolved.options, "", stock_of(e.job),
+                      e.job.session_timeout});
 }
 
 executed execute(const catalogue& known, resolved_target& where, run_request e) {

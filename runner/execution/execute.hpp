@@ -63,8 +63,14 @@ struct executed {
 // Throws usage_error, no_server or local::start_error if nothing was measured.
 executed execute(const catalogue& known, resolved_target& where, run_request e);
 
-// The same for a preparatory run, whose folder is removed. Throws no_server, and returns nothing
-// after any other error.
+// Throws the errors that execute() would throw before it contacts a server. Starts nothing.
+void check_execution(const catalogue& known, const std::string& target, run_request e);
+
+// The form and the names of a target, as far as its text tells.
+resolved_target expected_target(const std::string& target);
+
+// Like execute(), for a preparatory run, whose folder is removed. Throws no_server, and returns
+// nothing after any other error.
 std::optional<run::result> execute_unsaved(const catalogue& known, resolved_target& where,
                                            run_request e);
 
