@@ -21,6 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view directory_prefix = "lockmark-local-";
+// It must survive a reboot, so it is on a disk even where /tmp is not.
+constexpr const char* temporary_disk = "/var/tmp";
 
 unique_fd open_directory(const fs::path& directory) {
   return unique_fd{open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
@@ -35,8 +37,14 @@ bool is_ours(const fs::path& directory) {
 
 }  // namespace
 
+fs::path parent_for_servers() {
+  const fs::path usual = fs::temp_directory_path();
+  const bool has_disk = access(temporary_disk, W_OK | X_OK) == 0 && !is_in_memory(temporary_disk);
+  return is_in_memory(usual) && has_disk ? fs::path(temporary_disk) : usual;
+}
+
 temporary_directory::temporary_directory(std::string_view name) {
-  const fs::path parent = fs::temp_directory_path();
+  const fs::path parent = parent_for_servers();
   // Created under another name: a directory not yet locked would look abandoned.
   std::string born = (parent / "lockmark-new-XXXXXX").string();
   if (mkdtemp(born.data()) == nullptr) {
@@ -78,9 +86,10 @@ void remove_if_abandoned(const fs::path& directory) noexcept {
 
 void remove_abandoned_directories() noexcept {
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(fs::temp_directory_path(error), error)) {
-    if (entry.path().filename().string().starts_with(directory_prefix))
+  for (const fs::path& parent : {fs::temp_directory_path(error), fs::path(temporary_disk)}) {
+    for (const auto& entry : fs::directory_iterator(parent, error)) {
       remove_if_abandoned(entry.path());
+    }
   }
 }
 

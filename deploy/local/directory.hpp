@@ -11,9 +11,12 @@
 
 namespace lockmark::local {
 
+// $TMPDIR or /tmp, or /var/tmp if only that is on a disk: in memory, a sync would cost nothing.
+std::filesystem::path parent_for_servers();
+
 class temporary_directory {
  public:
-  // Makes `lockmark-local-NAME-XXXXXX` in $TMPDIR or /tmp, for the calling user only, and locks it.
+  // Makes `lockmark-local-NAME-XXXXXX` in that directory, for the calling user only, and locks it.
   // Throws start_error if that fails.
   explicit temporary_directory(std::string_view name);
   const std::filesystem::path& path() const { return path_; }

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <system_error>
 
+#include "deploy/local/directory.hpp"
 #include "deploy/local/process.hpp"
 
 namespace lockmark::local {
@@ -47,7 +48,7 @@ orphan start_in_child(const std::string& topology) {
 
 private_tmpdir::private_tmpdir() {
   if (const char* const before = std::getenv("TMPDIR")) before_ = before;
-  std::string name = std::filesystem::temp_directory_path() / "lockmark-test-XXXXXX";
+  std::string name = parent_for_servers() / "lockmark-test-XXXXXX";
   if (mkdtemp(name.data()) == nullptr) {
     throw std::system_error(errno, std::generic_category(), name);
   }
