@@ -27,7 +27,7 @@ backend_sources(dialects connection_string.cpp)
 lockmark_library(lm_connection_string OPTIMIZE Og
   SOURCES connection_dialect.cpp connection_string.cpp connection_syntax.cpp connection_tls.cpp
     ${dialects}
-  USES lm_config fmt::fmt PkgConfig::libpq)
+  USES lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json PkgConfig::libpq)
 lockmark_test(connection_string_test
   SOURCES connection_string_test.cpp connection_string_property_test.cpp
   USES lm_connection_string LABELS unit)

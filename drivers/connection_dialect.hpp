@@ -51,6 +51,11 @@ void assign(std::string& field, const parameter& p);
 // Replaces lockmark's TLS parameters with these. Those with an empty value are left out.
 void replace_tls_parameters(config::url& url, const config::url_query& with);
 
+// Whether the bytes begin a ClientHello.
+inline bool starts_tls_handshake(std::string_view first_bytes) {
+  return first_bytes.starts_with("\x16\x03");
+}
+
 // How to recognize and interpret the connection strings of one backend. Lists are globs for
 // matches_any().
 struct dialect {
@@ -65,6 +70,10 @@ struct dialect {
   // Rewrites a URL of library_url() in the terms of the backend's usual libraries. Null if those
   // take no URL.
   void (*adapt_url)(const config::target& server, config::url& url) = nullptr;
+  // To see whether a library has understood that URL: what a server that offers TLS sends first,
+  // and whether the client's first bytes ask for TLS.
+  std::string_view tls_offer{};
+  bool (*asks_for_tls)(std::string_view first_bytes) = starts_tls_handshake;
 };
 
 }  // namespace lockmark::connection_string

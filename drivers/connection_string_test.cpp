@@ -250,7 +250,8 @@ TEST(library_url, has_the_password_and_the_parameters_of_the_libraries) {
       {"postgres://u@h/d?tls=yes&ca=c&environment=ignore&" + secret,
        "postgres://u:p%40ss@h:5432/d?sslmode=verify-full&sslrootcert=c"},
       {"mysql+galera://u:pw@h/d?writers=all&sslmode=require",
-       "mysql://u:pw@h:3306/d?ssl-mode=REQUIRED"},
+       "mysql://u:pw@h:3306/d?ssl-mode=REQUIRED&ssl="
+       "%7B%22rejectUnauthorized%22:false,%22verifyIdentity%22:false%7D"},
       {"zookeeper://u@a,b/app?" + secret, "zookeeper://u:p%40ss@a:2181,b:2181/app"},
       {"tcp://h:1/x?" + secret, "tcp://:p%40ss@h:1/x"}};
   for (const auto& [given, expected] : urls) {

@@ -74,6 +74,9 @@ enum class inspection : std::uint8_t {
   thorough,
 };
 
+// Whether remove_run() of another process has removed this run's data.
+enum class removal : std::uint8_t { none, possible, certain };
+
 // Connects on first use, and again after a lost connection. One call at a time, on one loop. All
 // calls but close() throw no_server or usage_error.
 class server_admin {
@@ -92,6 +95,16 @@ class server_admin {
   virtual task<cluster_status> inspect_cluster(inspection /*depth*/, time_point /*deadline*/) {
     co_return cluster_status{};
   }
+
+  // Remembers what check_removal() needs to know of the run's data. Called once, after
+  // driver::prepare() and a heartbeat.
+  virtual task<void> note_data(time_point /*deadline*/) { co_return; }
+  // Called after a heartbeat, and only if the run was without its marker for some time.
+  virtual task<removal> check_removal(time_point /*deadline*/) { co_return removal::none; }
+
+  // For servers that negotiate TLS: logs in, and reports whether that connection is encrypted.
+  // Throws usage_error if the URL requires TLS and a server cannot provide it.
+  virtual task<bool> negotiates_encryption(time_point /*deadline*/) { co_return false; }
 
   // The runs with data or a marker under names::prefix. Changes nothing. Lists only names that
   // have exactly the form that lockmark creates, with an id that passes is_run_id().

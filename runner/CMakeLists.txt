@@ -23,7 +23,7 @@ lockmark_library(lm_runner OPTIMIZE Og
     saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
     servers/lock_names.cpp servers/machine.cpp servers/resolved_target.cpp
-    servers/silent_targets.cpp
+    servers/silent_targets.cpp servers/transport.cpp
     ${agent_sources}
   USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
     lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string

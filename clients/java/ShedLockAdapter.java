@@ -82,10 +82,15 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
     return new HikariDataSource(config);
   }
 
+  private String sslMode(String unverified) {
+    if (!setup.tls) return "disable";
+    return setup.tlsVerify ? "verify-full" : unverified;
+  }
+
   private void useMySql(String hosts) throws Exception {
     // Without TLS, MySQL's first login of a user needs the server's RSA key.
     String url = "jdbc:mariadb://" + hosts + "?allowPublicKeyRetrieval=true&connectTimeout="
-        + connectMillis();
+        + connectMillis() + "&sslMode=" + sslMode("trust");
     // The driver's own pool stalls if clients have to wait for its connections.
     pool = setup.option("pool_size", "").isEmpty() ? driverPool(url) : hikariPool(url);
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name VARCHAR(64) NOT NULL PRIMARY KEY,"
@@ -105,7 +110,9 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
   // which is this program's. The token column belongs to postgres/lease_row.
   private void usePostgres(String hosts) throws Exception {
     TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
-    pool = hikariPool("jdbc:postgresql://" + hosts + "?targetServerType=primary");
+    pool = hikariPool("jdbc:postgresql://" + hosts + "?targetServerType=primary&sslmode="
+        + sslMode("require")
+        + (setup.tlsVerify ? "&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory" : ""));
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name text COLLATE \"C\" PRIMARY KEY,"
         + " lock_until timestamptz NOT NULL, locked_at timestamptz NOT NULL,"
         + " locked_by text NOT NULL, token bigint NOT NULL DEFAULT 0)");

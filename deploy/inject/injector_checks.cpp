@@ -62,7 +62,9 @@ void local_injector::check_links(const fault_plan& plan) const {
   }
   const auto target = config::parse_target(where_.url);
   if (!plan.on.empty() && target && target->tls.on) {
-    throw usage_error("faults: 'on' cannot match encrypted requests; use a target without TLS");
+    throw usage_error(
+        "faults: 'on' cannot match encrypted requests; use a target without TLS, or "
+        "add sslmode=disable");
   }
   if (!plan.on.empty() && target && target->tls.preferred) {
     throw usage_error(

@@ -35,6 +35,7 @@ struct run_settings {
   // "server.setting.NAME" with its effective value, and "server.durability" if no server has it.
   std::vector<std::pair<std::string, std::string>> facts;
   std::vector<std::string> warnings;
+  bool stores_in_memory = false;
 };
 
 // The settings in the topology's name as they apply to a lock with these options.

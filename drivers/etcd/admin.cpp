@@ -2,6 +2,9 @@
 //
 // The marker of a run is the key "<prefix>lockmark/<run>/.running" under a lease, because etcd ties
 // nothing to a connection.
+//
+// The key ".removed" is written just before the keys of a run are removed, and is removed with
+// them. A run that was only suspended finds that deletion in the history.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,17 +15,22 @@
 #include "drivers/etcd/connection/leases.hpp"
 #include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/connection/required_call.hpp"
+#include "drivers/etcd/connection/watches.hpp"
 #include "drivers/etcd/inspection/keyspace.hpp"
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
 #include "drivers/etcd/inspection/sampler.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/base/storage_baseline.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::etcd {
 namespace {
 
 constexpr const char* marker_name = ".running";
+constexpr const char* removal_note = ".removed";
+// A watch has no reply that marks the end of the history. etcd replays it every 100 ms.
+constexpr duration replay_within = std::chrono::seconds{2};
 constexpr duration brief_wait = std::chrono::milliseconds{250};
 
 class etcd_admin final : public server_admin {
@@ -48,15 +56,29 @@ class etcd_admin final : public server_admin {
     co_await connect(deadline);
     // The lease expires if the process is paused. The second pass replaces it.
     for (int pass = 0; pass < 2; ++pass) {
+      if (marker_ && marker_->over && expired_after_ == 0) expired_after_ = marked_at_;
       if (!marker_ || marker_->over) marker_ = co_await leases_->grant(marker_lifetime, deadline);
       if (!marker_) break;
       const std::string put = put_request(run_ + marker_name, marker_->id);
       const answer said = co_await channel_->call(put_path, put, deadline);
-      if (said.ok()) co_return cluster_.note_marker();
+      if (said.ok()) {
+        marked_at_ = read_found(said.body).value_or(found{}).at;  // all replies have this header
+        co_return cluster_.note_marker();
+      }
       if (said.what != trouble::lease_gone) break;
       marker_->over = true;
     }
     throw channel_->unreachable();
+  }
+
+  task<removal> check_removal(time_point deadline) override {
+    const revision from = std::exchange(expired_after_, 0);
+    if (from == 0) co_return removal::none;
+    const time_point until = std::min(deadline, loop_.now() + replay_within);
+    const watch_board::ending end =
+        co_await watches_->deletion_of(run_ + removal_note, from, replay_within, until);
+    if (end == watch_board::ending::deadline) co_return removal::none;
+    co_return end == watch_board::ending::deleted ? removal::certain : removal::possible;
   }
 
   task<quota_status> check_quota(time_point deadline) override {
@@ -70,8 +92,8 @@ class etcd_admin final : public server_admin {
     if (std::ranges::any_of(members_.all(), &member_report::has_status)) co_return quota_;
     co_await connect(deadline);
     const found now = co_await read(get_request(run_ + marker_name), deadline);
-    if (first_revision_ == 0) first_revision_ = now.at;
-    co_return quota_of_revisions(now.at - first_revision_, bytes_per_grant(run_));
+    const revision first = storage_baseline("revision of " + where_.name(), now.at);
+    co_return quota_of_revisions(now.at - first, bytes_per_grant(run_), where_.quota_share);
   }
 
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
@@ -109,6 +131,11 @@ class etcd_admin final : public server_admin {
   task<void> remove_run(std::string id, time_point deadline) override {
     if (!is_run_id(id)) throw usage_error("{} is not the id of a lockmark run", id);
     co_await connect(deadline);
+    co_await read_quota(optional_deadline(loop_.now(), deadline), {});
+    if (!quota_.stop_reason) {
+      const std::string put = put_request(run_prefix(prefix_, id) + removal_note, 0);
+      co_await channel_->call(put_path, put, deadline);
+    }
     co_await delete_prefix(loop_, *channel_, run_prefix(prefix_, id), deadline);
   }
 
@@ -128,6 +155,7 @@ class etcd_admin final : public server_admin {
     if (!channel_) {
       channel_ = channel::open(loop_, tasks_, where_, 0, uncounted_);
       leases_ = std::make_unique<lease_keeper>(loop_, tasks_, *channel_, uncounted_);
+      watches_ = std::make_unique<watch_board>(loop_, *channel_, uncounted_);
     }
     const bool up = co_await channel_->connected_at_once(deadline);
     if (!up) throw channel_->unreachable();
@@ -139,7 +167,7 @@ class etcd_admin final : public server_admin {
 
   task<void> read_quota(time_point deadline, duration patience) {
     co_await members_.refresh(deadline, patience);
-    quota_ = quota_of(members_.all(), bytes_per_grant(run_));
+    quota_ = quota_of(with_budgets(members_.all(), where_.quota_share), bytes_per_grant(run_));
     quota_read_ = true;
   }
 
@@ -170,11 +198,13 @@ class etcd_admin final : public server_admin {
   cluster_watch cluster_;
   std::shared_ptr<channel> channel_;
   std::unique_ptr<lease_keeper> leases_;
+  std::unique_ptr<watch_board> watches_;
   std::shared_ptr<lease> marker_;
   quota_status quota_;
   bool quota_read_ = false;
   bool load_started_ = false;
-  revision first_revision_ = 0;
+  revision marked_at_ = 0;      // by the latest heartbeat
+  revision expired_after_ = 0;  // that revision when the marker expired; 0 if it has not
   std::map<std::string, revision> highest_revision_;  // by run id
 };
 

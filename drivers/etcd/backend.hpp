@@ -23,6 +23,8 @@ std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup);
 // One member or a cluster: the locks work the same on either.
 inline constexpr std::string_view all_topologies = "etcd etcd-3 etcd-5";
 
+inline constexpr auto url_parameters = std::to_array<std::string_view>({"quota-percent"});
+
 inline constexpr std::array schemes{
     config::scheme{.name = "etcd",
                    .default_port = 2379,
@@ -31,7 +33,8 @@ inline constexpr std::array schemes{
                    .topology = "etcd",
                    .topology_of_several = "etcd-3",
                    .counts_hosts = true,
-                   .unix_sockets = true},
+                   .unix_sockets = true,
+                   .client_parameters = url_parameters},
 };
 
 inline constexpr backend backend_description{

@@ -18,8 +18,13 @@ draft interpret_etcd(const parts& given) {
     d.path.clear();
   }
   if (matches_any("v3 v3/", d.path)) d.path.clear();
-  for (const parameter& p : given.parameters)
-    d.read(p, "autosyncinterval maxcall*msgsize apiversion");
+  for (const parameter& p : given.parameters) {
+    if (p.is("quotapercent")) {
+      assign(d.query["quota-percent"], p);
+    } else {
+      d.read(p, "autosyncinterval maxcall*msgsize apiversion");
+    }
+  }
   d.settle_tls();
   return d;
 }

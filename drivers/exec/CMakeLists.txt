@@ -3,7 +3,7 @@ lockmark_library(lm_exec OPTIMIZE O2
   SOURCES session.cpp link.cpp wire.cpp wire_read.cpp child.cpp adapter_log.cpp adapter_output.cpp
     call_failures.cpp cycle_wire.cpp cycles.cpp plain_report.cpp
   COLD_SOURCES adapter_access.cpp certificate_names.cpp driver.cpp exec.cpp handshake_warnings.cpp
-    library_options.cpp
+    decoy_server.cpp library_options.cpp
   USES lm_fingerprint lm_async lm_base lm_config lm_connection_string lm_tls fmt::fmt
     nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og

@@ -1,29 +1,13 @@
 #include "drivers/exec/adapter_access.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "harness/base/errors.hpp"
 #include "harness/config/proxied.hpp"
+#include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::exec {
-namespace {
-
-// The PostgreSQL adapters do not use libpq, so they would ignore these variables.
-void check_libpq_environment(std::string_view lock) {
-  for (const char* name : {"PGSSLMODE", "PGREQUIRESSL", "PGGSSENCMODE", "PGCHANNELBINDING"}) {
-    const char* const set = std::getenv(name);
-    const std::string_view value = set == nullptr ? "" : set;
-    if (value != "require" && value != "1" && !value.starts_with("verify")) continue;
-    throw usage_error(
-        "{}: {} requires encryption, but the adapter does not support TLS; use a built-in postgres "
-        "lock",
-        lock, name);
-  }
-}
-
-}  // namespace
 
 void check_adapter_access(std::string_view lock, const std::string& url, bool has_tls) {
   const auto server = config::parse_target(url);
@@ -32,15 +16,12 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
     throw usage_error("{}: the adapter cannot use a Unix socket; specify a host and a port", lock);
   }
   auto parameters = server->client_parameters;
-  const bool uses_environment = parameters.erase("environment") == 0;
+  for (const char* of_lockmark : {"environment", "quota-percent"}) parameters.erase(of_lockmark);
   if (!parameters.empty()) {
     throw usage_error("{}: the adapter does not support the parameter {}; remove it from the URL",
                       lock, parameters.begin()->first);
   }
   const config::tls_access& tls = server->tls;
-  if (server->scheme.starts_with("postgres") && !tls.explicit_mode && uses_environment) {
-    check_libpq_environment(lock);
-  }
   if (!tls.on) return;
   if (!has_tls) throw usage_error("{}: the adapter does not support TLS", lock);
   if (tls.verify && !config::proxied_servers(*server).empty()) {
@@ -49,7 +30,9 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
         "network faults and audits need; use a target without TLS, or a built-in lock",
         lock);
   }
-  if (tls.verify && tls.ca.empty() && tls.cert.empty() && tls.server_name.empty()) return;
+  const bool may_skip_checks = config::find_scheme(server->scheme)->negotiates_tls;
+  const bool has_files = !tls.ca.empty() || !tls.cert.empty();
+  if ((tls.verify || may_skip_checks) && !has_files && tls.server_name.empty()) return;
   throw usage_error(
       "{}: the adapter uses the system's trusted certificates and does not support the parameters "
       "ca, cert, verify and server-name",

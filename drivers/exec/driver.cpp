@@ -11,11 +11,15 @@
 #include "drivers/backends.hpp"
 #include "drivers/connection_string.hpp"
 #include "drivers/exec/certificate_names.hpp"
+#include "drivers/exec/decoy_server.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
+#include "harness/async/scope.hpp"
+#include "harness/base/interrupts.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/config/redaction.hpp"
 
 namespace lockmark::exec {
@@ -47,6 +51,9 @@ class exec_driver final : public driver {
                        instance who, time_point deadline);
   task<answer> greet(link& client, loop& l, const config::target& server, instance who,
                      bool lists_keys, time_point deadline) const;
+  task<std::string> check_transport(loop& l);
+  task<std::optional<bool>> asks_for_tls(loop& l, connection_string::dialect backend) const;
+  task<void> make_it_connect(link& client, loop& l, config::target server) const;
   task<void> request_wipe(link& client, std::uint64_t id, std::string line,
                           time_point deadline) const;
   std::string name_of(std::uint32_t key) const;
@@ -190,10 +197,81 @@ void exec_driver::check(const answer& ready) const {
                     to_string(missing));
 }
 
+// Many libraries connect only at their first call. The adapter is expected to fail.
+task<void> exec_driver::make_it_connect(link& client, loop& l, config::target server) const {
+  constexpr duration within = std::chrono::seconds{5};
+  instance only_client{.id = "prepare", .clients = 1};
+  try {
+    const answer ready =
+        co_await greet(client, l, server, std::move(only_client), false, l.now() + within);
+    const request one{.lease = within};
+    const std::string key = ready.takes_names ? name_of(0) : "";
+    std::string line = call_line(operation::acquire, 1, one, duration{}, within, key);
+    const auto said = co_await client.ask(1, std::move(line), l.now() + within);
+    if (!said || !said->ending->done()) co_return;
+    line = call_line(operation::release, 2, one, within, within, key);  // it has its own address
+    co_await client.ask(2, std::move(line), l.now() + within);
+  } catch (const interrupted_error&) {
+    throw;
+  } catch (const std::runtime_error&) {
+    co_return;  // its next start, with the real server, reports any other cause
+  }
+}
+
+// Empty if the adapter does not connect to the address that it is given.
+task<std::optional<bool>> exec_driver::asks_for_tls(loop& l,
+                                                    connection_string::dialect backend) const {
+  decoy_server decoy(l, backend);
+  link client(l, what_.argv, name(), known_secrets(server_));
+  scope serving(l);
+  serving.spawn(decoy.serve([&client] { client.fail("has shown its transport"); }));
+  std::exception_ptr failure;
+  try {
+    co_await make_it_connect(client, l, decoy.in_place_of(server_));
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  decoy.stop();
+  co_await serving.join();
+  co_await client.end();
+  if (failure) std::rethrow_exception(failure);
+  co_return decoy.was_asked_for_tls();
+}
+
+// Returns the value of session_fact::transport, or nothing if the target does not settle it.
+task<std::string> exec_driver::check_transport(loop& l) {
+  const config::tls_access& tls = server_.tls;
+  const auto backend = backends::of<&backend::dialect>(server_.scheme);
+  const bool negotiates = config::find_scheme(server_.scheme)->negotiates_tls;
+  const bool is_turned_off = negotiates && tls.explicit_mode && !tls.on && !tls.preferred;
+  if (backend == nullptr || (!tls.on && !is_turned_off)) co_return "";
+  std::optional<bool> asks = tls.on;
+  const bool is_users_adapter = !what_.may_have.empty();
+  if (is_users_adapter && !server_.hosts.front().is_unix_socket()) {
+    asks = co_await asks_for_tls(l, backend());
+  }
+  if (!asks && !negotiates) co_return "";  // the server's port accepts only TLS
+  if (!asks) {
+    warnings_.emplace_back(
+        "the adapter did not connect to the address that lockmark gave it, so lockmark cannot tell "
+        "whether it uses TLS");
+    co_return "unknown";
+  }
+  if (tls.on && !*asks) {
+    throw usage_error(
+        "{}: the target uses TLS, but the adapter connects in plain text; pass setup.tls and "
+        "setup.tls_verify to its library{}",
+        name(), negotiates ? ", or use sslmode=disable in the target" : "");
+  }
+  if (!*asks) co_return session_fact::plain_text;
+  co_return tls.on ? session_fact::with_tls : "TLS if the server offers it";
+}
+
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
   const time_point began = l.now();
   needs_wipe_ = false;  // nothing exists yet, and a refused server must not get the cleanup's login
   warnings_ = co_await check_certificate_names(l, server_);
+  const std::string transport = co_await check_transport(l);
   deadline += l.now() - began;
   const config::target server = co_await with_current_passwords(l, deadline);
   auto client = start(l, server, "prepare");
@@ -217,8 +295,10 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     }
     // These must come from the validated fields, not from the adapter's free-form "about".
     std::erase_if(about, [](const auto& fact) {
-      return fact.first == "client.protocol" || fact.first == "client.fixed_lease_ms";
+      return fact.first == "client.protocol" || fact.first == "client.fixed_lease_ms" ||
+             fact.first == session_fact::transport;
     });
+    if (!transport.empty()) about.emplace_back(session_fact::transport, transport);
     about.emplace_back("client.protocol", fmt::to_string(ready.protocol));
     if (ready.fixed_lease) {
       about.emplace_back("client.fixed_lease_ms", fmt::to_string(ready.fixed_lease->count()));

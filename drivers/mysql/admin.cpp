@@ -54,6 +54,13 @@ class mysql_admin final : public server_admin {
     };
     co_return co_await cluster_.inspect_with_connection(std::move(own), depth, deadline);
   }
+  task<void> note_data(time_point deadline) override;
+  task<removal> check_removal(time_point deadline) override {
+    if (!has_tables_) co_return removal::none;
+    co_await note_data(deadline);
+    co_return has_tables_ ? removal::none : removal::certain;
+  }
+  task<bool> negotiates_encryption(time_point deadline) override;
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point) override {
@@ -75,6 +82,7 @@ class mysql_admin final : public server_admin {
   inspector server_;             // its connection holds the marker
   std::uint64_t marked_at_ = 0;  // connection::logins() when the marker was taken
   time_point refresh_at_{};
+  bool has_tables_ = false;
   quota_watch quotas_;
   std::unique_ptr<survey> survey_;
   sampler sampler_;
@@ -115,6 +123,31 @@ task<void> mysql_admin::heartbeat(time_point deadline) {
   if (taken.scalar() != "1") co_return;
   marked_at_ = c.logins();
   refresh_at_ = loop_.now() + marker_keepalive;
+}
+
+task<void> mysql_admin::note_data(time_point deadline) {
+  co_await server_.connect(deadline);
+  const tables_by_run all = co_await list_tables(server_.link(), deadline);
+  has_tables_ = all.contains(run_.run);
+}
+
+task<bool> mysql_admin::negotiates_encryption(time_point deadline) {
+  constexpr unsigned tls_failed = 2026;  // CR_SSL_CONNECTION_ERROR
+  std::string why;
+  for (const endpoint& where : way_.hosts()) {
+    traffic uncounted;
+    connection c{loop_, uncounted};
+    const connect_failure failure = co_await c.connect(where, deadline);
+    if (failure.error == 0) {
+      const bool is_encrypted = c.encrypted();
+      c.quit();
+      co_return is_encrypted;
+    }
+    why = sentence(where, failure);
+    const bool lacks_tls = failure.error == connect_failure::no_tls || failure.error == tls_failed;
+    if (where.tls.on && lacks_tls) throw usage_error(why);
+  }
+  throw no_server(why);
 }
 
 task<void> mysql_admin::find_servers(time_point deadline) {

@@ -1,8 +1,11 @@
 // MySQL and MariaDB connection strings: JDBC, R2DBC, SQLAlchemy, Rails, Prisma, Node.js, Go,
 // ADO.NET and PDO.
+#include <nlohmann/json.hpp>
+
 #include "drivers/connection_dialect.hpp"
 #include "drivers/mysql/backend.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/files.hpp"
 #include "harness/base/url_text.hpp"
 
 namespace lockmark::connection_string {
@@ -100,14 +103,23 @@ draft interpret_mysql(const parts& given) {
       d.read(p, mysql_harmless_keys);
     }
   }
-  // Connector/J and the R2DBC and .NET drivers use TLS if the server offers it.
+  // Connector/J and the R2DBC and .NET drivers use TLS if the server offers it, as the driver does
+  // for a URL without a mode.
   const bool prefers_tls =
       matches_any("*dbc:*mysql*", given.scheme) || (!given.is_url && given.scheme.empty());
   d.settle_tls(prefers_tls ? std::optional(tls_level::prefer) : std::nullopt);
   return d;
 }
 
-// The TLS parameters are those of MySQL's own URI syntax.
+// Node.js's mysql2 ignores the other TLS parameters. It takes certificates instead of file names.
+std::string tls_options_for_node(const config::tls_access& tls) {
+  nlohmann::json options{{"rejectUnauthorized", tls.verify},
+                         {"verifyIdentity", tls.verify && tls.verify_name}};
+  if (tls.verify && !tls.ca.empty()) options["ca"] = readable_text(tls.ca);
+  return options.dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+}
+
+// The TLS parameters are those of MySQL's own URI syntax, and that of mysql2.
 void adapt_mysql_url(const config::target& server, config::url& url) {
   const config::tls_access& tls = server.tls;
   const char* const verified = tls.verify_name ? "VERIFY_IDENTITY" : "VERIFY_CA";
@@ -117,7 +129,26 @@ void adapt_mysql_url(const config::target& server, config::url& url) {
   replace_tls_parameters(url, {{"ssl-mode", tls.on ? required : ""},
                                {"ssl-ca", tls.ca},
                                {"ssl-cert", tls.cert},
-                               {"ssl-key", tls.key}});
+                               {"ssl-key", tls.key},
+                               {"ssl", tls.on ? tls_options_for_node(tls) : ""}});
+}
+
+// Protocol::HandshakeV10 of a server with CLIENT_SSL and the capabilities that clients insist on.
+constexpr char greeting_with_tls[] =
+    "\x4a\0\0\0"
+    "\x0a"
+    "8.0.14\0"
+    "\1\0\0\0"
+    "saltsalt\0"
+    "\xff\xff\xff\2\0\xff\x01\x15"
+    "\0\0\0\0\0\0\0\0\0\0"
+    "saltsaltsalt\0"
+    "mysql_native_password";
+
+// The capabilities follow the header of the client's first packet.
+bool asks_mysql_for_tls(std::string_view first_bytes) {
+  constexpr unsigned client_ssl = 0x08;  // in their second byte
+  return first_bytes.size() > 5 && (static_cast<unsigned char>(first_bytes[5]) & client_ssl) != 0;
 }
 
 }  // namespace
@@ -134,7 +165,9 @@ dialect mysql_dialect() {
               "*zerodatetime treattinyasboolean sslca",
           .split_own_syntax = split_mysql_syntax,
           .interpret = interpret_mysql,
-          .adapt_url = adapt_mysql_url};
+          .adapt_url = adapt_mysql_url,
+          .tls_offer = {greeting_with_tls, sizeof greeting_with_tls},
+          .asks_for_tls = asks_mysql_for_tls};
 }
 
 }  // namespace lockmark::connection_string

@@ -17,6 +17,7 @@
 #include "drivers/postgres/inspection/sampler.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::postgres {
@@ -44,6 +45,16 @@ class postgres_admin final : public server_admin {
     const auto own = [this, deadline] { return sample_connection(control_.link(), deadline); };
     return cluster_.inspect_with_connection(own, depth, deadline);
   }
+  task<void> note_data(time_point deadline) override {
+    relations_by_run found = co_await find_relations(run_, deadline);
+    has_tables_ = !found[run_].tables.empty();
+  }
+  task<removal> check_removal(time_point deadline) override {
+    if (!has_tables_) co_return removal::none;
+    co_await note_data(deadline);
+    co_return has_tables_ ? removal::none : removal::certain;
+  }
+  task<bool> negotiates_encryption(time_point deadline) override;
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point deadline) override;
@@ -77,6 +88,7 @@ class postgres_admin final : public server_admin {
   bool holds_lock_ = false;
   bool lock_denied_ = false;
   bool has_sequence_ = false;
+  bool has_tables_ = false;
 };
 
 task<void> postgres_admin::heartbeat(time_point deadline) {
@@ -108,7 +120,25 @@ task<void> postgres_admin::store_heartbeat(time_point deadline) {
       on_primary(fmt::format("SELECT setval({}, {})", string_constant(sequence), server_time_ms)));
   const answer a = co_await control_.link().batch(statements, {}, deadline);
   has_sequence_ = a.done();
-  if (!a.done()) throw no_server(sentence(way_.at(), "mark the run as in progress", a));
+  if (a.done() || a.sqlstate == state::undefined_table) co_return;  // dropped with its table
+  throw no_server(sentence(way_.at(), "mark the run as in progress", a));
+}
+
+task<bool> postgres_admin::negotiates_encryption(time_point deadline) {
+  std::string why;
+  for (const endpoint& where : way_.hosts()) {
+    traffic uncounted;
+    connection c{loop_, uncounted};
+    const connect_failure failure = co_await c.connect(where, deadline);
+    if (!failure.failed()) {
+      const bool is_encrypted = std::string_view(c.transport()) == session_fact::with_tls;
+      c.quit();
+      co_return is_encrypted;
+    }
+    why = sentence(where, failure);
+    if (failure.why == connect_failure::reason::tls) throw usage_error(why);
+  }
+  throw no_server(why);
 }
 
 task<postgres_admin::relations_by_run> postgres_admin::find_relations(std::string id,

@@ -223,7 +223,7 @@ draft interpret_postgres(const parts& stated) {
       if (p.is("sslmode")) d.tls.read_mode({"PGSSLMODE", p.value});
     }
   }
-  // lockmark's own URLs default to no TLS, with or without further parameters.
+  // The driver gives lockmark's own URLs libpq's default, so they need no parameter.
   const bool own_url =
       given.is_url && (given.scheme.empty() || matches_any("postgres postgresql", given.scheme));
   d.settle_tls(own_url ? std::nullopt : std::optional(tls_level::prefer));
@@ -240,6 +240,12 @@ void adapt_postgres_url(const config::target& server, config::url& url) {
                                {"sslpassword", tls.key_password}});
 }
 
+// SSLRequest or GSSENCRequest, which have a length of 8 and a code that starts with 1234.
+bool asks_postgres_for_tls(std::string_view first_bytes) {
+  using namespace std::string_view_literals;
+  return first_bytes.starts_with("\0\0\0\x08\x04\xd2"sv) || starts_tls_handshake(first_bytes);
+}
+
 }  // namespace
 
 dialect postgres_dialect() {
@@ -251,7 +257,8 @@ dialect postgres_dialect() {
           .keys = "host username searchpath includeerrordetail rootcertificate",
           .split_own_syntax = split_postgres_syntax,
           .interpret = interpret_postgres,
-          .adapt_url = adapt_postgres_url};
+          .adapt_url = adapt_postgres_url,
+          .asks_for_tls = asks_postgres_for_tls};
 }
 
 }  // namespace lockmark::connection_string

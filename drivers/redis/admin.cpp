@@ -3,6 +3,9 @@
 //
 // A run's marker is a key with an expiry, which needs only SET. If pub/sub is allowed, the run also
 // subscribes to a channel of the same name, which protects it while its process is paused.
+//
+// Before the keys of a run are removed, an empty script with the run's id is put into the script
+// cache. A run that was only suspended finds it there, and no key has to stay behind for that.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,6 +33,10 @@ constexpr duration patience_for_one_of_several = std::chrono::seconds{1};
 constexpr duration patience_for_a_thorough_inspection = std::chrono::seconds{3};
 
 using keys_by_run = std::map<std::string, std::set<std::string>>;
+
+script removal_note(std::string_view run) {
+  return script(fmt::format("return 1 -- lockmark clean removed the run {}", run));
+}
 
 // The housekeeping connections to one deployment.
 struct deployment {
@@ -74,6 +81,7 @@ class redis_admin final : public server_admin {
   redis_admin(loop& l, const driver_setup& setup)
       : loop_(l),
         prefix_(setup.run_names.prefix),
+        own_removal_(removal_note(setup.run_names.run)),
         marker_(marker_name(prefix_, setup.run_names.run)),
         test_key_(inspection_key(prefix_, setup.run_names.run)) {
     // Deployments are inspected at once, and may turn out to be the same server.
@@ -148,9 +156,19 @@ class redis_admin final : public server_admin {
     co_return all;
   }
 
+  task<removal> check_removal(time_point deadline) override {
+    removal_ = removal::none;
+    const auto failure = co_await on_each(&redis_admin::find_removal_note, deadline);
+    if (failure) std::rethrow_exception(failure);
+    co_return removal_;
+  }
+
   task<void> remove_run(std::string id, time_point deadline) override {
+    const script note = removal_note(id);
+    const std::string marker = marker_name(prefix_, id);
     for (deployment& d : deployments_) {
       co_await find_masters(d, deadline);
+      co_await d.commands.probe(deadline, housekeeping_timeout, "EVAL", note.text, 1, marker);
       for (inspector& master : d.masters) {
         keys_by_run found = co_await scan(master, deadline);
         const std::vector<std::string> keys(found[id].begin(), found[id].end());
@@ -255,6 +273,15 @@ class redis_admin final : public server_admin {
     if (!d.may_subscribe) d.subscriber.close();
   }
 
+  task<void> find_removal_note(deployment& d, time_point deadline) {
+    const reply r = co_await d.commands.demand(deadline, "EVALSHA", own_removal_.sha1, 1, marker_);
+    if (!r.is(reply::kind::error)) {
+      removal_ = removal::certain;
+    } else if (is_denied(r) && !d.may_subscribe) {
+      removal_ = std::max(removal_, removal::possible);
+    }
+  }
+
   task<void> unmark(deployment& d, time_point deadline) {
     if (d.marked) co_await d.commands.demand(deadline, "DEL", marker_);
   }
@@ -329,12 +356,14 @@ class redis_admin final : public server_admin {
 
   loop& loop_;
   const std::string prefix_;
+  const script own_removal_;
   const std::string marker_;
   const std::string test_key_;
   std::list<deployment> deployments_;
   std::map<std::string, run_history> history_;  // by run
   quota_status quota_;                          // of the check in progress
   inspection depth_ = inspection::quick;        // the same
+  removal removal_ = removal::none;             // the same
   std::uint64_t beats_ = 0;
 };
 

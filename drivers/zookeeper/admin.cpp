@@ -98,6 +98,19 @@ class zookeeper_admin final : public server_admin {
     cluster_.note_marker();
   }
 
+  task<void> note_data(time_point deadline) override {
+    const reply top = co_await read_node(control_.zk(), run_, deadline);
+    if (top.ok()) run_created_ = top.stat.mzxid;
+  }
+
+  // The heartbeat has created the run's node again if it was missing. The servers also delete it,
+  // but only some time after all of the run's sessions have expired.
+  task<removal> check_removal(time_point deadline) override {
+    const std::int64_t before = run_created_;
+    co_await note_data(deadline);
+    co_return before == 0 || before == run_created_ ? removal::none : removal::certain;
+  }
+
   task<quota_status> check_quota(time_point deadline) override {
     co_await connect(deadline);
     const quota limit = co_await control_.read_quota(deadline);
@@ -203,6 +216,7 @@ class zookeeper_admin final : public server_admin {
   sampler sampler_;
   cluster_watch cluster_;
   bool marked_ = false;                          // the marker or its parents may exist
+  std::int64_t run_created_ = 0;                 // the transaction that created the run's node
   std::map<std::string, write_counter> writes_;  // by run id
 };
 

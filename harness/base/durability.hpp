@@ -16,6 +16,9 @@ inline constexpr std::string_view each_change_assumed = "each change (assumed)";
 // The server does not sync while it writes a snapshot or rewrites its log.
 inline constexpr std::string_view except_while_saving = "each change (except while saving)";
 
+// Whatever the server's settings are, because its files are on tmpfs.
+inline constexpr std::string_view in_memory = "none (in memory)";
+
 inline bool syncs_commits(std::string_view value) {
   return value == each_commit || value == redo_log_only || value.ends_with(binary_log_synced);
 }

@@ -418,6 +418,18 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"split_results",
              "the target was not one cluster, so the results do not describe one lock service",
              "目标不是同一个集群，因此结果不能代表单个锁服务", finding_type::split_results},
+    sentence{"data_removed",
+             "the run's data was removed from the server while lockmark was suspended or "
+             "disconnected, as lockmark clean does to a run that looks abandoned; repeat the run",
+             "lockmark 被挂起或断开连接期间，本次运行的数据已从服务器上删除"
+             "（lockmark clean 会清理看似已废弃的运行）；请重新运行",
+             finding_type::split_results},
+    sentence{"data_maybe_removed",
+             "lockmark was suspended or disconnected for so long that lockmark clean may have "
+             "removed the run's data; repeat the run",
+             "lockmark 被挂起或断开连接的时间过长，lockmark clean 可能已删除本次运行的数据；"
+             "请重新运行",
+             finding_type::split_results},
     sentence{"cause_split",
              "probable cause: the target was not one cluster, so different servers could grant "
              "the same lock",

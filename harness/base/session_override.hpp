@@ -34,6 +34,12 @@ inline constexpr const char* isolation = "session.isolation";
 // waits for the commit, and "uncommitted" if it sees the write at once.
 inline constexpr const char* reads = "session.reads";
 
+// Whether the connections of the load are encrypted, with its usual values.
+inline constexpr const char* transport = "transport";
+inline constexpr const char* with_tls = "TLS";
+inline constexpr const char* with_gssapi = "GSSAPI";
+inline constexpr const char* plain_text = "plain text";
+
 // For a setting that differs from what a plain client of the same account gets.
 inline std::pair<std::string, std::string> overridden(std::string_view name, std::string_view value,
                                                       std::string_view of_server) {

@@ -67,4 +67,11 @@ std::string without_parameter(std::string_view url, std::string_view name) {
   return result;
 }
 
+std::string with_parameter(std::string_view url, std::string_view name, std::string_view value) {
+  std::string rest = without_parameter(url, name);
+  if (value.empty()) return rest;
+  rest += rest.contains('?') ? '&' : '?';
+  return rest.append(name).append("=").append(percent_encoded(value));
+}
+
 }  // namespace lockmark

@@ -23,5 +23,7 @@ std::string percent_encoded(std::string_view plain, std::string_view also_allowe
 
 // The URL without this query parameter. The rest stays as written.
 std::string without_parameter(std::string_view url, std::string_view name);
+// Removes the query parameter, and appends it again if `value` is not empty.
+std::string with_parameter(std::string_view url, std::string_view name, std::string_view value);
 
 }  // namespace lockmark

@@ -91,6 +91,15 @@ task<void> housekeeper::first_round() {
   if (!admin_) co_return;
   wake_.set();
   co_await round_done_.wait();
+  if (!marker_warning_.empty() || !stop_reason_.empty()) co_return;
+  co_await take_turn();
+  try {
+    co_await admin_->note_data(loop_.now() + call_timeout);
+  } catch (const std::exception&) {
+    end_turn();
+    co_return;  // an account that cannot list the run's data cannot clean it either
+  }
+  end_turn();
 }
 
 task<void> housekeeper::check_quota_now() {
@@ -112,6 +121,24 @@ task<void> housekeeper::inspect_again(bool has_lock_failed) {
     co_await inspect(inspection::quick, inspection_timeout);
   }
   end_turn();
+}
+
+task<std::optional<removed_data>> housekeeper::take_removal() {
+  note_lapse();
+  if (!lapsed_after_) co_return std::nullopt;
+  co_await take_turn();
+  co_await send_heartbeat();
+  removal found = removal::none;
+  try {
+    if (marker_warning_.empty()) found = co_await admin_->check_removal(loop_.now() + call_timeout);
+  } catch (const std::exception&) {
+    found = removal::possible;
+  }
+  end_turn();
+  const time_point after = std::exchange(lapsed_after_, std::nullopt).value_or(time_point{});
+  if (found == removal::none) co_return std::nullopt;
+  const message what{found == removal::certain ? "data_removed" : "data_maybe_removed", {}};
+  co_return removed_data{.what = what, .after = after};
 }
 
 void housekeeper::stop() {
@@ -207,10 +234,22 @@ task<void> housekeeper::send_heartbeat() {
   try {
     co_await admin_->heartbeat(loop_.now() + call_timeout);
     marker_warning_.clear();
+    note_lapse();
+    marked_at_ = loop_.now();
+    marked_at_wall_ns_ = wall_time_ns();
   } catch (const std::exception& e) {
     marker_warning_ = fmt::format(
         "could not mark the run as in progress, so do not use lockmark clean during it: {}",
         e.what());
+  }
+}
+
+// The loop's clock does not advance while the whole machine sleeps.
+void housekeeper::note_lapse() {
+  if (!marked_at_ || lapsed_after_) return;
+  const duration by_wall_clock{wall_time_ns() - marked_at_wall_ns_};
+  if (std::max(loop_.now() - *marked_at_, by_wall_clock) >= observation_time) {
+    lapsed_after_ = marked_at_;
   }
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "harness/async/scope.hpp"
@@ -21,6 +22,12 @@ namespace lockmark::housekeeping {
 struct counter_overhead {
   server_counters per_round;    // a heartbeat and a quick inspection
   server_counters per_reading;  // reading the counters
+};
+
+// `lockmark clean` takes a run that is suspended or disconnected for an abandoned one.
+struct removed_data {
+  message what;
+  time_point after{};  // the run's last heartbeat before that
 };
 
 class housekeeper {
@@ -44,6 +51,9 @@ class housekeeper {
   task<void> check_quota_now();
   // Inspects the cluster after the work, thoroughly unless a recent call found nothing wrong.
   task<void> inspect_again(bool has_lock_failed);
+  // Whether the run's data was removed since the previous call. Sends no request unless the
+  // heartbeats were interrupted.
+  task<std::optional<removed_data>> take_removal();
   // Starts no further calls, so that finish() need not wait for one.
   void stop();
   // Removes the marker and disconnects.
@@ -78,6 +88,7 @@ class housekeeper {
   void end_turn();
   task<bool> make_round();
   task<void> send_heartbeat();
+  void note_lapse();
   task<void> check_quota();
   task<bool> inspect(inspection depth, duration timeout);
 
@@ -92,6 +103,9 @@ class housekeeper {
   duration quota_interval_ = heartbeat_interval;
   time_point next_quota_check_{};
   time_point next_thorough_inspection_{};
+  std::optional<time_point> marked_at_;  // by the latest heartbeat that succeeded
+  std::int64_t marked_at_wall_ns_ = 0;
+  std::optional<time_point> lapsed_after_;  // the heartbeat before the first long interruption
   time_point counting_since_{};
   std::uint64_t counted_rounds_ = 0;
   cluster_log cluster_;

@@ -137,7 +137,34 @@ std::vector<housekeeping::cluster_change> record_unplanned(
   return unplanned;
 }
 
+// Only overlaps have a time, so the other kinds of violations cannot be kept.
+void drop_violations_after(result& r, time_point limit) {
+  findings& found = r.found;
+  std::erase_if(found.overlaps, [&](const check::overlap& o) { return from_ns(o.at_ns) > limit; });
+  std::erase_if(found.violations, [&](const check::violation& v) {
+    return from_ns(std::max(v.first.granted_ns, v.second.granted_ns)) > limit;
+  });
+  if (found.violations.empty()) found.violation_holds = {};
+  found.certain_violations = found.overlaps.size();
+  found.possible_violations = found.stale_tokens = found.lost_updates = 0;
+  if (found.guard) found.guard.emplace();
+  r.totals.counts[counter::broken_promises] = 0;
+  for (fault_finding& f : r.faults) f.violations = std::min(f.violations, found.certain_violations);
+}
+
 }  // namespace
+
+bool add_removal(result& r, const housekeeping::removed_data& removed,
+                 const std::vector<faults::infliction>& injected, time_point now) {
+  // A server that the job stops or restarts interrupts the heartbeats, and may lose its data.
+  const housekeeping::cluster_change lapse{
+      .kind = "removal", .what = removed.what, .after = removed.after, .before = now};
+  if (is_caused_by_job(lapse, r.job, injected)) return false;
+  drop_violations_after(r, removed.after);
+  erase_findings(r.shortfalls, finding_type::locks_not_held);
+  r.shortfalls.insert(r.shortfalls.begin(), removed.what);
+  return true;
+}
 
 void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
                          const std::vector<faults::infliction>& injected, bool is_still_split) {

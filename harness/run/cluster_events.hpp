@@ -19,6 +19,11 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
 void add_resource_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
                           const std::vector<faults::infliction>& injected, bool is_still_split);
 
+// Makes the run invalid, and drops the violations that may have followed the removal of its locks.
+// Does nothing, and returns false, if one of the job's own faults explains the missing data.
+bool add_removal(result& r, const housekeeping::removed_data& removed,
+                 const std::vector<faults::infliction>& injected, time_point now);
+
 // Removes lockmark's own requests from the command counts: housekeeping rounds and readings of
 // the counters.
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,

@@ -141,6 +141,13 @@ task<void> run_controller::conduct(result& r) {
   }
   co_await close(r);
   co_await end_the_stuck(r);
+  if (data_was_removed_ && r.how == ending::failed && own_trouble().empty()) {
+    // The clients failed because their table was gone, for which the run is already invalid.
+    if (r.leftovers_at < r.why.size()) r.preflight.push_back(leftovers_);
+    r.how = ending::complete;
+    r.why.clear();
+    r.leftovers_at = std::string::npos;
+  }
   if (failure && window_.start_ns.load() == window::never) {
     housekeeping::rethrow_with(failure, leftovers_);
   }
@@ -172,6 +179,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     if (setup_.server_cpu.idle != nullptr) r.server_cpu = find_server_cpu(r);
     if (job_.writes()) co_await count_stock(r);
     draw_conclusions(r);
+    co_await check_removal(r);
     co_await check_clusters(r);
     co_await check_progress(r);
     const features expiry = setup_.external.value_or(external_client{}).assumed_expiry;

@@ -79,6 +79,7 @@ class run_controller {
   // Why the run must stop to protect one of its targets; empty if it can continue.
   std::string stop_reason() const;
   task<void> check_clusters(result& r);
+  task<void> check_removal(result& r);
   task<bool> blame_split(result& r);
   task<void> clean_up(run_target& t, result& r);
   void report_leftovers(result& r, const std::string& warning);
@@ -162,6 +163,7 @@ class run_controller {
   std::string leftovers_;      // the warning, if wiping the run's data failed
   stock_totals stock_before_;  // of earlier blocks
   bool probe_failed_ = false;
+  bool data_was_removed_ = false;
   bool pool_started_ = false;
   bool load_began_ = false;
   bool pool_ended_ = true;

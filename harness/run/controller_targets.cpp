@@ -169,6 +169,14 @@ task<void> run_controller::check_clusters(result& r) {
   }
 }
 
+task<void> run_controller::check_removal(result& r) {
+  for (run_target& t : targets_) {
+    if (t.is_lost(r)) continue;
+    const std::optional<housekeeping::removed_data> removed = co_await t.keeper.take_removal();
+    if (removed && add_removal(r, *removed, faults_.all(), loop_.now())) data_was_removed_ = true;
+  }
+}
+
 // A client that reaches a second server fails with an error such as "no such table". The sessions
 // are still open, so a balancer that overflows sends the inspection there too.
 task<bool> run_controller::blame_split(result& r) {

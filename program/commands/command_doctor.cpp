@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "harness/async/scope.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/run/demand.hpp"
 #include "program/commands/doctor_report.hpp"
 #include "program/options/commands.hpp"
@@ -19,6 +20,7 @@
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/lock_names.hpp"
+#include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -74,11 +76,13 @@ void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
 doctor_report diagnose_target(const catalogue& known, const resolved_target& where,
                               config::job job) {
   const lock_kind& lock = lock_for(known, where, job);
-  const option_values options = lock_options(lock, job);
+  option_values options = lock_options(lock, job);
+  std::string url = where.url;
+  const bool is_plain = backend_of(lock.name) == "exec" && settle_transport(url, options);
   if (job.writes()) run::check_fit(job, lock, known.workload(known.natural_workload(lock, job)));
   const names one_key{new_run_id(), {"k0"}, job.prefix};
   const auto lock_driver =
-      lock.make({where.url, one_key, options, "", stock_of(job), job.session_timeout});
+      lock.make({url, one_key, options, "", stock_of(job), job.session_timeout});
   doctor::subject what{.lock = *lock_driver,
                        .admin = {},
                        .target = {},
@@ -96,6 +100,7 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
                        .has_only_rows = lock.rows == row_place::only_rows};
   doctor_report r{std::string(lock.name), where.redacted, {}};
   r.found = diagnose_on(where, job, what);
+  if (is_plain) r.found.server.emplace_back(session_fact::transport, session_fact::plain_text);
   r.permissions = lock_driver->permissions();
   diagnose_resource(where, lock, *lock_driver, job, r);
   if (where.form != any_server_form) return r;

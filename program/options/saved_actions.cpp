@@ -22,7 +22,8 @@
 namespace lockmark::cli {
 namespace {
 
-constexpr std::string_view public_parameters = "tls sslmode ca verify server-name nat writers";
+constexpr std::string_view public_parameters =
+    "tls sslmode ca verify server-name nat writers quota-percent";
 
 // `source` is a word of scheme::implicit_secrets.
 bool has_implicit_secret(std::string_view source) {

@@ -11,7 +11,6 @@
 
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/sources/adapter_dependencies.hpp"
-#include "drivers/postgres/connection/login_parameters.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/async/scope.hpp"
@@ -21,6 +20,7 @@
 #include "harness/faults/proxy/detour.hpp"
 #include "harness/participants/assignment.hpp"
 #include "runner/agents/passfile.hpp"
+#include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -28,25 +28,6 @@ namespace {
 bool announces_servers(const config::target& t) {
   return t.scheme.find("+sentinel") != std::string::npos ||
          t.scheme.find("+cluster") != std::string::npos;
-}
-
-// Removes the query parameter, and appends it again if `value` is not empty.
-std::string with_parameter(const std::string& url, const std::string& name,
-                           const std::string& value) {
-  std::string rest = without_parameter(url, name);
-  if (value.empty()) return rest;
-  return fmt::format("{}{}{}={}", rest, rest.find('?') == rest.npos ? '?' : '&', name,
-                     percent_encoded(value));
-}
-
-// Without PGSSLMODE and the like, an agent would connect without encryption.
-std::string with_inherited_security(std::string url) {
-  const auto t = config::parse_target(url);
-  if (!t || !t->scheme.starts_with("postgres")) return url;
-  for (const auto& [name, value] : postgres::inherited_security(*t)) {
-    url = with_parameter(url, name, value);
-  }
-  return url;
 }
 
 // Agents do not have the coordinator's environment.

@@ -2,6 +2,7 @@
 
 #include "harness/async/scope.hpp"
 #include "runner/jobs/run_names.hpp"
+#include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -16,7 +17,9 @@ task<void> read_handshake(loop& l, driver& client, description& about) {
 
 declared_client ask_client(const lock_kind& lock, const option_values& options,
                            const resolved_target& where, const std::string& prefix) {
-  const auto client = lock.make({where.url, {new_run_id(), {"k0"}, prefix}, options});
+  driver_setup setup{where.url, {new_run_id(), {"k0"}, prefix}, options};
+  settle_transport(setup.target, setup.options);
+  const auto client = lock.make(setup);
   const real_clock clock;
   loop l{clock};
   description about;

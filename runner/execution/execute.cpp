@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -11,6 +12,7 @@
 #include "deploy/local/effective_settings.hpp"
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/config/connections.hpp"
 #include "harness/config/job_file.hpp"
 #include "harness/config/operations.hpp"
@@ -29,6 +31,7 @@
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
+#include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -73,6 +76,22 @@ std::unique_ptr<driver> make_driver(const catalogue& known, const lock_kind& loc
   const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
   return counted_by(std::move(made),
                     usual.make({where.url, setup.run_names, lock_options(usual, {})}));
+}
+
+// Built-in locks negotiate their transport and report it. Adapters need to be told, and so do
+// faults that read requests.
+local::run_settings settle_servers(resolved_target& where, const lock_kind& lock,
+                                   option_values& options, const run_request& e) {
+  local::run_settings settings =
+      local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options);
+  settings.stores_in_memory = where.stores_in_memory;
+  const auto reads_requests = [](const faults::fault_plan& plan) { return !plan.on.empty(); };
+  const bool is_needed = backend_of(lock.name) == "exec" ||
+                         std::ranges::any_of(faults::read_faults(e.job.faults), reads_requests);
+  if (is_needed && e.host->starts_processes() && settle_transport(where.url, options)) {
+    settings.facts.emplace_back(session_fact::transport, session_fact::plain_text);
+  }
+  return settings;
 }
 
 // Refuses an `rtt` that would not be one: clients reach servers that Sentinel names by themselves,
@@ -220,7 +239,7 @@ struct resolved_job {
 
   const lock_kind& lock;
   const workload_kind& workload;
-  const option_values options;
+  option_values options;
   const bool needs_rows;
   std::optional<trace::summary> trace;
   std::uint32_t holders = 1;
@@ -290,7 +309,8 @@ void check_execution(const catalogue& known, const std::string& target, run_requ
 executed execute(const catalogue& known, resolved_target& where, run_request e) {
   refuse_hidden(e.job);
   check_limit_operations(e.limits, e.job);
-  const auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
+  auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
+  const local::run_settings settings = settle_servers(where, lock, options, e);
 
   const real_clock clock;
   const std::string run_id = e.host->next_run_id();
@@ -353,8 +373,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   connect_to_user(e, s);
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
-  return run_and_record(
-      e, s, local::settings_of_run(where.local_name, where.setting_warnings, lock.name, options));
+  return run_and_record(e, s, settings);
 }
 
 std::optional<run::result> execute_unsaved(const catalogue& known, resolved_target& where,

@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "harness/base/durability.hpp"
 #include "harness/base/files.hpp"
 #include "harness/result/folder.hpp"
 #include "harness/result/result_json.hpp"
@@ -22,6 +23,12 @@ namespace {
 
 // The connections and clients of a later block are already warm. Only the queues have to fill.
 constexpr int later_warmup_divisor = 5;
+
+void mark_as_in_memory(description& servers) {
+  for (auto& [name, value] : servers) {
+    if (name.ends_with(".durability") && value != "none") value = durability::in_memory;
+  }
+}
 
 class recorded_execution {
  public:
@@ -166,6 +173,11 @@ class recorded_execution {
     for (const auto& setting : settings_.facts) {
       std::erase_if(servers, [&](const auto& fact) { return fact.first == setting.first; });
       servers.push_back(setting);
+    }
+    if (settings_.stores_in_memory) mark_as_in_memory(servers);
+    const resolved_target* const rows = request_.resource;
+    if (rows == nullptr ? settings_.stores_in_memory : rows->stores_in_memory) {
+      mark_as_in_memory(measured.rows.server);
     }
   }
 

@@ -12,6 +12,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/password_command.hpp"
+#include "harness/base/storage_baseline.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -63,6 +64,7 @@ resolved_target at_local(const local::cluster_info& cluster, const std::string& 
   p.setting_warnings = warn_of_settings(cluster);
   p.local_name = topology;
   p.local_servers = cluster.servers;
+  p.stores_in_memory = cluster.in_memory;
   if (p.form.starts_with("postgres") && !local::postgres_variables().empty()) {
     p.url += url.find('?') == url.npos ? "?environment=ignore" : "&environment=ignore";
   }
@@ -120,8 +122,8 @@ local::setting_warnings warn_of_settings(const local::cluster_info& cluster) {
 }
 
 std::vector<std::string> settings_environment(const resolved_target& where) {
-  if (local::settings_in(where.local_name).empty()) return {};
-  return {fmt::format("{}={}", local_name_variable, where.local_name),
+  if (local::settings_in(where.local_name).empty()) return {storage_baseline_variable()};
+  return {storage_baseline_variable(), fmt::format("{}={}", local_name_variable, where.local_name),
           fmt::format("{}={}", setting_warnings_variable, local::to_json(where.setting_warnings))};
 }
 
@@ -153,6 +155,9 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
   }
   local::cluster own = local::cluster::start(name, with);
   resolved_target p = at_local(own.info(), name);
+  for (const local::server_info& server : own.servers()) {
+    storage_baseline(fmt::format("127.0.0.1:{}", server.port), temporary_storage);
+  }
   p.between = std::move(between);
   p.own = std::move(own);
   return p;

@@ -28,6 +28,7 @@ struct resolved_target {
   std::string local_name;
   local::setting_warnings setting_warnings;
   std::vector<local::server_info> local_servers{};  // as they were started
+  bool stores_in_memory = false;                    // local servers that found no disk
   run::idle_cores idle_cores{};                     // empty until a run has measured them
 };
 

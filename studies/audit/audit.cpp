@@ -125,6 +125,8 @@ class auditor {
   }
 
   task<void> check_cluster(audit_result& result) {
+    const std::optional<housekeeping::removed_data> removed = co_await keeper_.take_removal();
+    if (removed) throw usage_error(text_of(removed->what));
     const auto has_failed = [](const case_entry& e) { return e.attempts.has_failed(); };
     const bool any_failed = std::ranges::any_of(runner_.entries(), has_failed);
     if (!bench_.is_stopping()) co_await keeper_.inspect_again(any_failed);

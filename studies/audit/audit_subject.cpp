@@ -13,6 +13,7 @@
 #include "harness/config/redaction.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -97,6 +98,7 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
                       reason);
   }
   s.is_external = backend_of(s.kind.name) == "exec";
+  if (s.is_external) settle_transport(s.target, s.options);
   s.renews_itself = found_in(s.options, "watchdog") == "true";
   s.tolerance = 3s;
   // A ZooKeeper server with the default tick of 2 s ends a session up to 2 s late.

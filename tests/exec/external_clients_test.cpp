@@ -66,15 +66,15 @@ TEST(external_clients, shedlock_quotes_its_prefix) {
   EXPECT_EQ(e.status, 0) << e.out << e.err;
 }
 
-TEST(external_clients, adapter_without_tls_refuses_pgsslmode) {
+TEST(external_clients, adapter_refuses_a_libpq_variable_that_it_cannot_enforce) {
   const scratch dir;
   const taken_port closed(false);
   auto command =
       lockmark({"doctor", url_of({"postgres", ""}, closed.number()), "--lock=exec/go_pglock"});
-  command.insert(command.begin(), {"/usr/bin/env", "PGSSLMODE=require"});
+  command.insert(command.begin(), {"/usr/bin/env", "PGCHANNELBINDING=require"});
   const ended e = program(command, dir.path()).wait(60s);
   EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(e.err, HasSubstr("does not support TLS"));
+  EXPECT_THAT(e.err, HasSubstr("does not support the parameter channel_binding"));
 }
 
 }  // namespace

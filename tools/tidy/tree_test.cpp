@@ -126,9 +126,9 @@ constexpr auto may_name_backends = std::to_array<std::string_view>({
     // The environment variables and socket folders of libpq.
     "deploy/local/process.cpp",
     "deploy/local/process.hpp",
-    "drivers/exec/adapter_access.cpp",
     "runner/agents/agents_inputs.cpp",
     "runner/servers/resolved_target.cpp",
+    "runner/servers/transport.cpp",
     // Syntax that differs between backends.
     "drivers/connection_string.cpp",
     "drivers/framing/sql.cpp",

@@ -55,8 +55,14 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 	for _, feature := range []string{"session-bound", "reentrant", "cancel"} {
 		setup.Features[feature] = true
 	}
+	mode := "disable"
+	if setup.TLS && setup.TLSVerify {
+		mode = "verify-full"
+	} else if setup.TLS {
+		mode = "require"
+	}
 	server := url.URL{Scheme: "postgres", User: url.UserPassword(setup.User, setup.Password),
-		Host: setup.Hosts[0], Path: "/" + setup.Path, RawQuery: "sslmode=disable"}
+		Host: setup.Hosts[0], Path: "/" + setup.Path, RawQuery: "sslmode=" + mode}
 	if l.db, err = sql.Open("postgres", server.String()); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/whole_number.hpp"
 #include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
@@ -47,10 +48,12 @@ servers servers_at(std::string_view url) {
   if (where.tls.preferred && !where.tls.on) {
     refuse("has sslmode=prefer, but etcd cannot negotiate TLS (use tls=yes or tls=no)");
   }
-  if (!where.client_parameters.empty()) {
-    refuse(fmt::format("has the unsupported parameter {}", where.client_parameters.begin()->first));
-  }
   servers found;
+  if (const auto given = where.query.find("quota-percent"); given != where.query.end()) {
+    const unsigned percent = whole_number<unsigned>(given->second).value_or(0);
+    if (percent < 1 || percent > 100) refuse("needs a number from 1 to 100 for quota-percent");
+    found.quota_share = static_cast<double>(percent) / 100;
+  }
   found.nat = where.nat;
   for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
   found.user = where.user;

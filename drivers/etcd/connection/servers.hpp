@@ -12,6 +12,9 @@
 
 namespace lockmark::etcd {
 
+// The share of the free storage quota that one command may use, unless the URL has quota-percent.
+inline constexpr double default_quota_share = 0.1;
+
 struct servers {
   std::vector<config::host_port> hosts;  // at least one
   std::string user;                      // empty: nobody logs in
@@ -20,6 +23,7 @@ struct servers {
   std::shared_ptr<const tls_context> secure;  // for HTTP/2; null: plain
   std::shared_ptr<const tls_context> secure_http1;
   std::map<config::host_port, config::host_port> nat;  // for addresses that members advertise
+  double quota_share = default_quota_share;
 
   // The name in error sentences, without the login: "etcd://h1:2379,h2:2379".
   std::string name() const;

@@ -21,6 +21,9 @@ struct member_report {
   std::uint32_t max_streams = std::numeric_limits<std::uint32_t>::max();
   bool issues_jwts = false;
   bool is_grpc_proxy = false;
+  // The bytes in use when the command began, and how many it may add. See with_budgets().
+  double used_at_start = 0;
+  std::optional<double> budget{};
 
   // False if neither the Status call nor /metrics is available.
   bool has_status() const { return !status.version.empty(); }

@@ -48,11 +48,25 @@ TEST(quota, is_checked_more_often_near_the_limit) {
 TEST(quota, has_limits_for_a_server_that_hides_it) {
   EXPECT_FALSE(stops(sized(1000, 1000, 0)));
   EXPECT_TRUE(stops(sized(1700, 1700, 0)));
-  EXPECT_FALSE(quota_of_revisions(1'000'000, grant_size).stop_reason);
-  EXPECT_TRUE(quota_of_revisions(1'300'000, grant_size).stop_reason);
+  EXPECT_FALSE(quota_of_revisions(1'000'000, grant_size, 0.1).stop_reason);
+  EXPECT_TRUE(quota_of_revisions(1'300'000, grant_size, 0.1).stop_reason);
   const finding hidden = judge_quota({sized(1, 1, 0)}, {}, grant_size).at(0);
   EXPECT_TRUE(hidden.unchecked);
   EXPECT_THAT(hidden.sentence, HasSubstr("2 GiB"));
+}
+
+TEST(quota, gives_all_runs_of_a_command_one_share_of_the_free_space) {
+  const auto stops_at = [](double used_mib, double share) {
+    member_report m = sized(used_mib, used_mib, 2048);
+    m.address = "shared:1";
+    return quota_of(with_budgets({m}, share), grant_size).stop_reason.has_value();
+  };
+  EXPECT_FALSE(stops_at(1048, 0.1));
+  EXPECT_FALSE(stops_at(1120, 0.1));
+  EXPECT_TRUE(stops_at(1140, 0.1));
+  EXPECT_FALSE(stops_at(1140, 0.5));
+  EXPECT_TRUE(stops_at(1700, 1)) << "the reserve stays";
+  EXPECT_TRUE(judge_quota(with_budgets({sized(1, 1, 2048)}, 0.1), {}, grant_size).empty());
 }
 
 TEST(quota, is_compared_with_the_job) {

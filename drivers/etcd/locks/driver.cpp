@@ -92,7 +92,8 @@ class etcd_driver final : public driver {
          judge_streams(std::ranges::min(members, {}, &member_report::max_streams).max_streams,
                        load.clients, waits_));
     if (!where_->user.empty()) note(&found_here, judge_tokens(members, waits_));
-    std::ranges::move(judge_quota(monitor.all(), load, bytes_per_grant(run_)),
+    std::ranges::move(judge_quota(with_budgets(monitor.all(), where_->quota_share), load,
+                                  bytes_per_grant(run_)),
                       std::back_inserter(found_here));
     const bool fatal = std::ranges::any_of(found_here, &finding::fatal);
     const duration asked = timeout_or_preset(load.session_timeout);

@@ -70,6 +70,7 @@ class connection final : private socket_watch::listener {
   std::uint64_t logins() const { return logins_; }
 
   // As of the last reply. REQUIRES: connected.
+  bool encrypted() const { return client_->encrypted(); }
   unsigned warnings() const { return client_->warnings(); }
   bool in_transaction() const { return client_->in_transaction(); }
 

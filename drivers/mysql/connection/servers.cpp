@@ -46,7 +46,10 @@ servers read_servers(std::string_view url) {
                          .tls = t.tls,
                          .default_user = t.user.empty(),
                          .password_from = t.password_from});
-    all.hosts.back().tls.server_name = config::certificate_name(t, h);
+    config::tls_access& tls = all.hosts.back().tls;
+    tls.server_name = config::certificate_name(t, h);
+    // As MySQL's and MariaDB's own clients do.
+    if (!tls.explicit_mode && !h.is_unix_socket()) tls.preferred = true;
   }
   return all;
 }

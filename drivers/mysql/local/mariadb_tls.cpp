@@ -30,6 +30,7 @@ void make_certificates(const site& where, server_spec& server) {
               {"x509", "-req", "-in", file("server.csr"), "-CA", file("ca.pem"), "-CAkey",
                file("ca-key.pem"), "-CAcreateserial", "-days", "30", "-extfile", file("names.cnf"),
                "-out", file("server.pem")}));
+  server.argv.emplace_back("--ssl");
   server.argv.push_back(fmt::format("--ssl-ca={}", file("ca.pem")));
   server.argv.push_back(fmt::format("--ssl-cert={}", file("server.pem")));
   server.argv.push_back(fmt::format("--ssl-key={}", file("server-key.pem")));

@@ -15,6 +15,7 @@
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/stock.hpp"
 #include "harness/base/durability.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
@@ -148,6 +149,10 @@ task<description> table_driver::describe(loop& l, time_point deadline, bool must
   if (must_connect) co_await server.connect(deadline);
   co_await server.stay_on_writer(deadline);
   description said;
+  if (const connection& c = server.link(); c.connected()) {
+    said.emplace_back(session_fact::transport,
+                      c.encrypted() ? session_fact::with_tls : session_fact::plain_text);
+  }
   const variables settings = co_await server.show(std::string{settings_query}, deadline);
   for (const auto& [name, value] : settings) {
     said.emplace_back("server." + name, value);

@@ -84,6 +84,9 @@ class connection final : private socket_watch::listener {
   void note_process(std::uint64_t serving);
   bool is_pooled() const { return pooled_; }
 
+  // The value of session_fact::transport. REQUIRES: connected.
+  const char* transport() const;
+
   // As in PQserverVersion: 150004 is 15.4.
   int server_version() const;
 

@@ -15,6 +15,7 @@
 #include "harness/async/credentials.hpp"
 #include "harness/async/fd_watch.hpp"
 #include "harness/async/resolver.hpp"
+#include "harness/base/session_override.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -147,6 +148,11 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   co_return failure;
 }
 
+const char* connection::transport() const {
+  if (PQsslInUse(handle_) != 0) return session_fact::with_tls;
+  return PQgssEncInUse(handle_) != 0 ? session_fact::with_gssapi : session_fact::plain_text;
+}
+
 task<connect_failure> connection::connect_to_any(const std::vector<std::string>& addresses,
                                                  const std::string& password, time_point deadline) {
   connect_failure failure;
@@ -212,7 +218,8 @@ connect_failure connection::failure_of_login(int last_status) const {
              (mentions("method requirement") && !by_library)) {
     failure.why = reason::parameters;
   } else if (last_status == CONNECTION_SSL_STARTUP || last_status == CONNECTION_MADE) {
-    failure.why = where_->sslmode == "disable" ? reason::nonsense : reason::tls;
+    const bool requires_tls = where_->sslmode == "require" || where_->sslmode.starts_with("verify");
+    failure.why = requires_tls ? reason::tls : reason::nonsense;
   } else if (by_library) {
     failure.why = reason::plain_password;
   } else if (last_status != CONNECTION_AWAITING_RESPONSE && last_status != CONNECTION_AUTH_OK) {

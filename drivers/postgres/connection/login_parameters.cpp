@@ -53,7 +53,7 @@ login_parameters built_in_defaults() {
     }
   }
   for (const char* keyword : {"hostaddr", "sslrootcert", "sslcert", "sslcrl"}) all[keyword] = "";
-  all["sslmode"] = all["gssencmode"] = "disable";
+  all["sslmode"] = all["gssencmode"] = "prefer";
   all["connect_timeout"] = "0";
   if (all.contains("require_auth")) all["require_auth"] = "!password";
   if (all.contains("sslcertmode")) all["sslcertmode"] = "allow";
@@ -88,19 +88,12 @@ login_parameters inherited_parameters(const config::target& t) {
     throw usage_error("cannot read the PostgreSQL service (PGSERVICE, PGSERVICEFILE): {}",
                       quotable(error.substr(0, error.find('\n')), 300));
   }
-  if (has_service) all.emplace("sslmode", "prefer");
   return all;
 }
 
-// TLS is off unless something asks for it. A TLS parameter alone selects libpq's default mode.
+// As in libpq.
 std::string default_sslmode(const login_parameters& all) {
-  const auto root = all.find("sslrootcert");
-  if (root != all.end() && root->second == "system") return "verify-full";
-  const bool mentions_tls = std::ranges::any_of(all, [](const auto& each) {
-    if (each.first == "sslcertmode") return each.second == "require";  // libpq fills this one in
-    return each.first.starts_with("ssl") || each.first == "channel_binding";
-  });
-  return mentions_tls ? "prefer" : "disable";
+  return found_in(all, "sslrootcert") == "system" ? "verify-full" : "prefer";
 }
 
 void resolve_tls(const config::target& t, login_parameters& all) {
@@ -147,7 +140,6 @@ login_parameters resolve_parameters(const config::target& t) {
     if (!value.empty()) all[keyword] = value;
   }
   resolve_tls(t, all);
-  all.emplace("gssencmode", "disable");
   all["target_session_attrs"] = "any";  // route finds the writable server
   all["client_encoding"] = "UTF8";
   all["application_name"] = "lockmark";
@@ -163,13 +155,19 @@ login_parameters inherited_security(const config::target& t) {
     found[keyword] = all[keyword];
   }
   if (found["sslcertmode"] == "allow") found.erase("sslcertmode");
-  if (all["gssencmode"] != "disable") found["gssencmode"] = all["gssencmode"];
+  if (all["gssencmode"] == "require") found["gssencmode"] = "require";
   if (const std::string& mode = all["sslmode"]; mode != "disable") {
-    if (!t.tls.explicit_mode) found["sslmode"] = mode == "allow" ? "prefer" : mode;
     if (all["sslrootcert"] != public_authorities) found["ca"] = all["sslrootcert"];
     if (!all["sslcert"].empty() && !all["sslkey"].empty()) {
       found.insert({{"cert", all["sslcert"]}, {"key", all["sslkey"]}});
     }
+    const bool has_files = !found["ca"].empty() || found.contains("cert");
+    const bool is_default = mode == "allow" || mode == "prefer";
+    if (!t.tls.explicit_mode && (has_files || !is_default)) {
+      found["sslmode"] = is_default ? "prefer" : mode;
+    }
+  } else if (!t.tls.explicit_mode) {
+    found["sslmode"] = mode;
   }
   std::erase_if(found, [&t](const auto& each) {
     return each.second.empty() || t.query.contains(each.first);

@@ -41,7 +41,7 @@ TEST(servers, have_defaults) {
   EXPECT_EQ(s[0].port, 5432);
   EXPECT_EQ(s[0].user, "postgres");
   EXPECT_EQ(s[0].database, "postgres");
-  EXPECT_EQ(s[0].sslmode, "disable");
+  EXPECT_EQ(s[0].sslmode, "prefer");
   EXPECT_EQ(read_servers("postgres://me@h")[0].database, "me");
 }
 

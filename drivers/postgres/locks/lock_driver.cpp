@@ -60,7 +60,9 @@ task<description> lock_driver::prepare(loop& l, time_point deadline) {
   control_connection c{l, *way_, &control_hello_};
   co_await c.connect(deadline);
   const time_point checked_by = deadline + creating_within / 4;
+  const char* const transport = c.link().transport();
   description facts = co_await describe_server(c, checked_by);
+  facts.emplace_back(session_fact::transport, transport);
   const description session = co_await describe_session(c, concerns_.wait_timeout, checked_by);
   facts.insert(facts.end(), session.begin(), session.end());
   if (table_.exists()) {

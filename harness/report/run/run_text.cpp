@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/session_override.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/row.hpp"
@@ -186,7 +187,9 @@ std::string chosen_settings(const recorded_run& run, const row& r) {
   collect(run.provenance.server, "server.setting.", settings);
   collect(run.provenance.server, "override.", overrides);
   collect(run.writes.server, "override.", overrides);
-  return (options.empty() ? "" : "; client options: " + joined(options)) +
+  const std::string transport = stored::value_named(run.provenance.server, session_fact::transport);
+  return (transport.empty() ? "" : "; transport: " + transport) +
+         (options.empty() ? "" : "; client options: " + joined(options)) +
          (settings.empty() ? "" : "; server settings: " + joined(settings)) +
          (overrides.empty() ? "" : "; session overrides: " + joined(distinct(overrides)));
 }

@@ -36,6 +36,7 @@ constexpr std::array phrases{
     phrase{"each commit (redo log only)", "每次提交（仅重做日志）"},
     phrase{"may lose 1 s", "最多丢 1 秒"},
     phrase{"may lose 1 s (binary log synced)", "最多丢 1 秒（二进制日志已刷盘）"},
+    phrase{"none (in memory)", "无（数据在内存中）"},
     phrase{"no fsync", "不主动刷盘"},
     phrase{"valid", "有效"},
     phrase{"yes", "是"},
