@@ -204,8 +204,8 @@ class session {
 
   virtual traffic sent() const = 0;
 
-  // "HOST:PORT" of the cluster member that gets all of this session's requests. Empty if there is
-  // no such member.
+  // "HOST:PORT" of the node that gets all of this session's requests. Empty if it is unknown, or if
+  // the session calls instance::on_request instead.
   virtual std::string server() const { return {}; }
 };
 
@@ -232,6 +232,9 @@ struct instance {
   std::function<void(std::string_view text)> on_error = [](std::string_view) {};
   // The same for each statement that the server rejects because of a concurrent transaction.
   std::function<void(std::string_view text)> on_conflict = [](std::string_view) {};
+  // For a session that chooses a node for each request, and whose requests never wait for a key.
+  // Called on its loop when a request to that node ("HOST:PORT") ends. May be null.
+  std::function<void(std::string_view node, time_point sent, bool failed)> on_request{};
 
   std::uint32_t instances = 1;  // in the whole run
   connection_mode connections{};

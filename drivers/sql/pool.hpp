@@ -96,6 +96,7 @@ class pool {
   void report_conflict(std::string_view error) const { who_.on_conflict(error); }
 
   Connector& connector() { return connector_; }
+  const Connector& connector() const { return connector_; }
 
   // The session's other connections may add their traffic here.
   traffic& counters() { return counters_; }

@@ -247,9 +247,41 @@ constexpr auto sentences = std::to_array<sentence>({
              "one server, {}: {} of the {} errors name it, such as: {}",
              "单台服务器 {}：{}/{} 个错误指向它，例如：{}"},
     sentence{"bottleneck_slow_server",
-             "one server, {}: its clients' calls took {} on average, and at most {} on the other "
+             "one server, {}: calls to it took {} on average, and at most {} on the other "
              "servers",
-             "单台服务器 {}：其客户端的调用平均耗时 {}，而其他服务器上最多 {}"},
+             "单台服务器 {}：对它的调用平均耗时 {}，而其他服务器上最多 {}"},
+    sentence{"bottleneck_slow_servers",
+             "some servers, {}: calls to each took at least {} on average, and at most {} on the "
+             "other servers",
+             "部分服务器 {}：对每台的调用平均至少耗时 {}，而其他服务器上最多 {}"},
+    sentence{"bottleneck_paused_server",
+             "one server, {}: it pauses, and a request to it took {}. Requests to the other "
+             "servers took at most {}",
+             "单台服务器 {}：出现停顿，对它的一个请求耗时 {}，而对其他服务器的请求最多 {}"},
+    sentence{"bottleneck_paused_server_outage",
+             "an outage of one server: no lock was granted for {} s, from {} s, and only {} did "
+             "not reply, for {}",
+             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，只有 {} 没有响应，持续 {}"},
+    sentence{"bottleneck_fault_stall",
+             "one passing stall after the injected fault at {} s: no lock was granted for {} s, "
+             "and then every attempt was served",
+             "在 {} s 注入故障后出现一次短暂停顿：{} s 内未授予任何锁，之后所有尝试均获得锁"},
+    sentence{"bottleneck_fault_outage",
+             "an outage after the injected fault at {} s: no lock was granted for {} s",
+             "在 {} s 注入故障后服务中断：{} s 内未授予任何锁"},
+    sentence{"bottleneck_dead_waiters",
+             "a dead process: its waiters kept their places in the queue, and the other clients "
+             "waited behind them from {} s to {} s",
+             "已终止的进程：其等待者仍占着队列中的位置，其他客户端从 {} s 到 {} s 排在其后等待"},
+    sentence{"bottleneck_dead_holders",
+             "a dead process: it kept its lock or its permits, and the other clients waited for "
+             "them from {} s to {} s",
+             "已终止的进程：其锁或许可未被释放，其他客户端从 {} s 到 {} s 一直在等待"},
+    sentence{"bottleneck_stopped",
+             "lockmark itself: it was stopped or got no CPU time for {} s of the {} s measured. "
+             "Run it again",
+             "lockmark 自身：被暂停或未获得 CPU 时间达 {} s（测量共 {} s）。请重新运行",
+             finding_type::freeze},
     sentence{"unserved_server",
              "the clients connected to {} got no lock from {} s to {} s, unlike those of the "
              "other servers",
@@ -262,6 +294,11 @@ constexpr auto sentences = std::to_array<sentence>({
              "readers starved: {} of {} got the lock, and they waited {} at the median, while "
              "writers waited {}",
              "读者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而写者只等待 {}"},
+    sentence{"backlog_of_interruption",
+             "a stall or an outage kept {} % of the attempts in the backlog before their timeout "
+             "began",
+             "停顿或服务中断使 {} % 的尝试在超时计时开始前滞留于积压队列",
+             finding_type::waited_for_client},
     sentence{"chosen_clients",
              "lockmark chose {} clients, and {} % of the attempts waited for one before their "
              "timeout began; --clients sets another number",

@@ -298,6 +298,7 @@ void actor::missed(doubt d) {
 // outcome's name stands in for it.
 bool actor::count_error(std::string_view call, const outcome<nothing>& answer) {
   if (!answer.in_doubt() && !answer.refused(refusal::unavailable)) return false;
+  if (node_totals* node = current_node()) ++node->errors;
   if (stage_.recorder.driver_errors() != driver_errors_) return true;
   const char* const what = answer.refused() ? " failed: server unavailable"
                            : answer.why_in_doubt() == doubt::deadline
@@ -355,6 +356,8 @@ bool actor::committed(const outcome<nothing>& answer) {
   const time_point now = current_time();
   if (answer.done()) {
     record(series::release, now - release_sent_);
+    if (counted_) ++calls_.releases;
+    if (node_totals* node = current_node()) node->latency.record((now - release_sent_).count());
     const auto since_read = std::chrono::floor<std::chrono::microseconds>(now - granted_);
     count_overrun(granted_);
     got_it(now - since_read);

@@ -77,6 +77,8 @@ class actor final : public client {
   actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t within);
   // REQUIRED if the job writes.
   void use_rows(row_session& rows) { rows_ = &rows; }
+  // Its calls count for the node whose address is in `current`, which must outlive the actor.
+  void use_node(const std::string& current) { node_ = &current; }
 
   // Begin an attempt that was due at `intended`, and end it; the workload's coroutine runs in
   // between. The n-th `arrival` of a load has the same key and hold in every run of a seed, whoever
@@ -241,6 +243,10 @@ class actor final : public client {
   void record(series s, duration d) {
     if (counted_) stage_.recorder.record(s, d.count());
   }
+  // Null if the attempt does not count, or the session has no single node.
+  node_totals* current_node() const {
+    return counted_ && node_ != nullptr ? &stage_.recorder.current().of_node(*node_) : nullptr;
+  }
   void count(counter c) {
     if (counted_) stage_.recorder.count(c);
   }
@@ -269,6 +275,7 @@ class actor final : public client {
   time_point row_call_sent_;
   duration in_row_calls_{};
   call_totals calls_;
+  const std::string* node_ = nullptr;
   std::uint64_t retries_ = 0;  // since count_write()
 
   // Of the attempt in progress.

@@ -181,7 +181,9 @@ void actor::gave_back(const outcome<nothing>& answer) {
   // The server may have dropped the keys of an attempt that failed.
   const bool is_done = answer.done() || (!was_granted && answer.refused(refusal::not_owner));
   record(series::release, now - release_sent_);
-  if (counted_) calls_ += {.releases = 1, .release_ns = (now - release_sent_).count()};
+  if (counted_) ++calls_.releases;
+  if (node_totals* node = is_done ? current_node() : nullptr)
+    node->latency.record((now - release_sent_).count());
   if (!is_done) count_release(answer);
   if (!is_done || !next_event_marks(now)) {
     check::event e = event_of(check::event_kind::answered, now, held_.back());

@@ -330,6 +330,7 @@ task<void> worker::open_session(std::size_t n) {
     gauges::add(gauges_.connected, 1);
   };
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
+  who.on_request = std::bind_front(&worker::record_request, this);
   if (setup_.job.writes() && setup_.resource == nullptr) count_conflicts(who, recorder_);
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);
   who.connections = setup_.job.connections;
@@ -361,6 +362,7 @@ task<void> worker::open_rows(std::size_t n, instance who, duration within) {
   if (!who.connections.is_pool()) who.connections = {};
   who.work = work_pool::none;
   who.on_login = nullptr;
+  who.on_request = nullptr;
   count_conflicts(who, recorder_);
   who.on_error = [this](std::string_view text) {
     recorder_.driver_error(fmt::format("resource: {}", text));
@@ -385,6 +387,7 @@ task<void> worker::start_external_client(std::size_t n) {
 // In order of the instances, regardless of when they opened.
 void worker::make_slots() {
   visits_.clear();
+  visits_.reserve(sessions_.size());  // the actors point into it
   const auto clients = static_cast<std::uint32_t>(setup_.job.clients);
   for (std::size_t n = 0; n < sessions_.size(); ++n) {
     if (sessions_[n] == nullptr) continue;
@@ -392,6 +395,7 @@ void worker::make_slots() {
     const std::uint32_t first = instance_number(n) * clients;
     for (std::uint32_t c = 0; c < clients; ++c) {
       slots_.push_back(std::make_unique<client_slot>(loop_, stage_, *sessions_[n], first + c, c));
+      if (!visits_.back().server.empty()) slots_.back()->who.use_node(visits_.back().server);
       if (!setup_.job.writes()) continue;
       slots_.back()->who.use_rows(*(stage_.has_own_rows ? sessions_ : row_sessions_)[n]->rows());
     }
@@ -641,6 +645,18 @@ void worker::end_interval(time_point now) {
   recorder_.set_unchecked(log_.report());
   record_visits(now);
   recorder_.swap(to_ns(now));
+}
+
+void worker::record_request(std::string_view address, time_point sent, bool failed) {
+  if (!setup_.window.contains(to_ns(sent))) return;
+  node_totals& node = recorder_.current().of_node(address);
+  const std::int64_t took_ns = (loop_.now() - sent).count();
+  if (failed) {
+    ++node.errors;
+    node.longest_failure_ns = std::max(node.longest_failure_ns, took_ns);
+  } else {
+    node.latency.record(took_ns);
+  }
 }
 
 // A session leaves a server that stalls, so an interval's calls count for the one it began with.

@@ -78,7 +78,7 @@ void history_checker::cross_edges(std::int64_t at_ns) {
 
 void history_checker::end_of_window(std::int64_t at_ns) {
   gaps_.grant(at_ns);
-  waits_.window_ended();
+  waits_.window_ended(at_ns);
   const check::key_times all = handoffs_.times(at_ns);
   found_.held_ns = all.held_ns - before_window_.held_ns;
   found_.idle_while_wanted_ns = all.idle_while_wanted_ns - before_window_.idle_while_wanted_ns;
@@ -273,6 +273,7 @@ void history_checker::add(const unchecked_attempts& totals) {
 void history_checker::ended(const event& e) {
   use_of(e).waiting = false;
   handoffs_.ended(e);
+  if (e.cut) waits_.died(e);
   waits_.ended(e, weight_of(e));
   exposure_.ended(e);
   if (log_) log_->ended(e);
@@ -355,6 +356,7 @@ void history_checker::died(const event& e) {
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.died(e);
+  waits_.died(e);
   waits_.released(e);
   waits_.release_ended(e);
 }

@@ -13,14 +13,12 @@ struct call_totals {
   std::int64_t acquires = 0;
   std::int64_t acquire_ns = 0;
   std::int64_t releases = 0;
-  std::int64_t release_ns = 0;
   std::int64_t silent_ns = 0;  // whole intervals in which it waited, and finished no cycle
 
   call_totals& operator+=(const call_totals& other) {
     acquires += other.acquires;
     acquire_ns += other.acquire_ns;
     releases += other.releases;
-    release_ns += other.release_ns;
     silent_ns += other.silent_ns;
     return *this;
   }

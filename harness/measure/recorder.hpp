@@ -15,6 +15,7 @@
 
 #include "harness/driver.hpp"
 #include "harness/measure/error_counts.hpp"
+#include "harness/measure/node_totals.hpp"
 #include "harness/measure/node_visits.hpp"
 #include "harness/measure/tally.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
@@ -116,6 +117,7 @@ struct interval {
   std::vector<operation_totals> operations;  // only of a mix; those at the end may be missing
   std::vector<operation_totals> roles;       // none, or the writers and the readers
   node_visits visits;
+  totals_by_node nodes;                 // reset() keeps the entries, and merge() skips empty ones
   std::uint64_t deadlock_victims = 0;   // attempts that the server aborted
   std::uint64_t work_pool_wait_ns = 0;  // of holders, for their second connection
   unchecked_attempts unchecked;         // for the checker; merge() leaves it out
@@ -143,11 +145,19 @@ struct interval {
     return roles[is_reader ? 1 : 0];
   }
 
+  node_totals& of_node(std::string_view address) {
+    const auto known = nodes.find(address);
+    return known != nodes.end() ? known->second : nodes[std::string(address)];
+  }
+
   void merge(const interval& other) {
     for (std::size_t n = 0; n < other.operations.size(); ++n)
       of_operation(n).merge(other.operations[n]);
     for (std::size_t n = 0; n < other.roles.size(); ++n) of_role(n == 1).merge(other.roles[n]);
     for (const auto& [start, visit] : other.visits) add_visit(visits, visit);
+    for (const auto& [address, node] : other.nodes) {
+      if (!node.empty()) nodes[address].merge(node);
+    }
     failed_response.merge(other.failed_response);
     failed_service.merge(other.failed_service);
     longest_uncounted = longest_of(longest_uncounted, other.longest_uncounted);
@@ -205,6 +215,7 @@ struct interval {
     for (operation_totals& each : operations) each.reset();
     for (operation_totals& each : roles) each.reset();
     visits.clear();
+    for (auto& [address, node] : nodes) node.reset();
     failed_response.reset();
     failed_service.reset();
     longest_uncounted = {};

@@ -270,9 +270,11 @@ void pass_roles(Bytes& bytes, Interval& i) {
 template <class Bytes, class Visit>
 void pass_numbers_of_visit(Bytes& bytes, Visit& v) {
   bytes.pass(v.instance);
-  for (auto* n : {&v.since_ns, &v.calls.acquires, &v.calls.acquire_ns, &v.calls.releases,
-                  &v.calls.release_ns, &v.calls.silent_ns})
+  for (auto* n : {&v.since_ns, &v.calls.acquires, &v.calls.acquire_ns, &v.calls.releases})
     bytes.pass(*n);
+  std::int64_t unused = 0;  // the parts that earlier versions saved have a number here
+  bytes.pass(unused);
+  bytes.pass(v.calls.silent_ns);
 }
 
 void pass(interval_encoder& out, const node_visits& visits) {
@@ -289,6 +291,31 @@ void pass(interval_decoder& in, node_visits& visits) {
     pass_numbers_of_visit(in, visit);
     add_visit(visits, visit);
   }
+}
+
+// Each one costs the memory of a histogram, however short its record is.
+constexpr std::uint64_t most_recorded_nodes = 4096;
+
+template <class Bytes, class Node>
+void pass_node(Bytes& bytes, Node& node) {
+  pass(bytes, node.latency);
+  bytes.pass(node.errors);
+  bytes.pass(node.longest_failure_ns);
+}
+
+void pass(interval_encoder& out, const totals_by_node& nodes) {
+  out.number(nodes.size());
+  for (const auto& [address, node] : nodes) {
+    out.text(address);
+    pass_node(out, node);
+  }
+}
+
+void pass(interval_decoder& in, totals_by_node& nodes) {
+  const std::uint64_t count = in.number();
+  if (count > most_recorded_nodes)
+    throw std::runtime_error("a participant's measurement record has too many nodes");
+  for (std::uint64_t n = 0; n < count; ++n) pass_node(in, nodes[std::string(in.text())]);
 }
 
 // The same numbers in the same order, for both directions.
@@ -327,6 +354,7 @@ std::string encode(const interval& whole) {
   pass_writes(out, whole);
   pass_roles(out, whole);
   pass(out, whole.visits);
+  pass(out, whole.nodes);
   return out.take();
 }
 
@@ -341,6 +369,7 @@ void decode(std::string_view bytes, interval& into) {
     pass_roles(in, into);
     pass(in, into.visits);
   }
+  if (!in.at_end()) pass(in, into.nodes);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

@@ -45,6 +45,10 @@ interval random_interval(std::mt19937_64& rng) {
     i.unchecked.finished.push_back({some(), some(), n % 2 == 0, some()});
     i.unchecked.dirty_keys.push_back(number / 3);
   }
+  node_totals& node = i.of_node("h:1");
+  node.latency.record(some());
+  node.errors = rng();
+  node.longest_failure_ns = static_cast<std::int64_t>(rng() % 1'000'000);
   return i;
 }
 
@@ -57,6 +61,12 @@ bool same(const interval& a, const interval& b) {
     return std::vector{t.commands, t.round_trips, t.bytes_out, t.bytes_in,
                        t.wakeups,  t.reconnects,  t.pipe_ns,   t.late_renewals};
   };
+  const auto is_same_node = [](const auto& x, const auto& y) {
+    return x.first == y.first && x.second.latency == y.second.latency &&
+           x.second.errors == y.second.errors &&
+           x.second.longest_failure_ns == y.second.longest_failure_ns;
+  };
+  equal = equal && std::ranges::equal(a.nodes, b.nodes, is_same_node);
   return equal && a.unchecked == b.unchecked && numbers(a.sent) == numbers(b.sent);
 }
 

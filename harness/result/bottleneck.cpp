@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/result/interruptions.hpp"
 #include "harness/result/load_causes.hpp"
 #include "harness/result/server_causes.hpp"
 #include "harness/result/writes.hpp"
@@ -65,9 +66,11 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
     found.advice = {"bottleneck_clients_queued",
                     {fmt::format("{:.3g}", 100 * r.self.queued_share)}};
   // A limit of lockmark's own choice goes first.
-  if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients)
+  if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients &&
+      !begins_with_interruption(r.account))
     std::swap<cause>(found, *found.second);
-  const std::optional<cause> tail = cause_of_tail(r, waits);
+  const std::optional<cause> tail =
+      begins_with_stop(r.account) ? std::nullopt : cause_of_tail(r, waits);
   const auto covers_tail = [&tail](const cause& c) {
     const bool is_alike =
         c.kind == cause_kind::server ? tail->kind == cause_kind::unknown : c.kind == tail->kind;

@@ -206,7 +206,7 @@ TEST_F(busy_clients, wait_for_an_outage_if_a_fault_prolongs_one_hold) {
   r.totals[series::hold].record(1'000'000, 8000);
   r.totals[series::hold].record(2'000'000'000);
   r.totals[series::service].record(2'000'000'000, 15);
-  EXPECT_EQ(advice(), "bottleneck_stall");
+  EXPECT_EQ(advice(), "bottleneck_fault_outage");
 }
 
 TEST_F(busy_clients, are_limited_by_deadlocks_only_if_these_affect_the_run) {

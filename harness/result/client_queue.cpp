@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/config/key_load.hpp"
+#include "harness/result/interruptions.hpp"
 #include "harness/result/load_causes.hpp"
 #include "harness/result/phrases.hpp"
 
@@ -149,7 +150,9 @@ std::optional<message> explain_backlog(result& r) {
                              : r.account.limit();
   const bool was_served = r.self.unserved_share <= tail_share;
   // A starved run is a bound, with or without a backlog.
+  const bool is_stopped = begins_with_stop(r.account);
   const bool is_own = limit == resource::load_generator ||
+                      (limit == resource::host && is_stopped) ||
                       (limit == resource::host && !has_finding(v.reasons, finding_type::starved));
   const bool has_passed = limit == resource::outage ? !r.account.named.empty()
                                                     : was_served && (limit == resource::stalls ||
@@ -162,11 +165,14 @@ std::optional<message> explain_backlog(result& r) {
     if (auto found = limit == resource::clients ? client_shortfall(r) : std::nullopt) return found;
   }
   const std::string share = precise_percent(r.self.queued_share);
-  if (r.job.sizes_clients && r.self.queued_share >= tail_share &&
+  if (r.job.sizes_clients && !is_stopped && r.self.queued_share >= tail_share &&
       static_cast<double>(r.totals[series::queue_lag].sum_ns()) >=
           (has_passed ? most_share : negligible_share) * r.totals.waited_ns()) {
-    v.reasons.insert(v.reasons.begin(),
-                     {"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share}});
+    v.reasons.insert(
+        v.reasons.begin(),
+        begins_with_interruption(r.account)
+            ? message{"backlog_of_interruption", {share}}
+            : message{"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share}});
   } else if (!v.saturated && r.self.queued_share > 0) {
     v.reasons.push_back({"waited_for_client", {share}});
   }

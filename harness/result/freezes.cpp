@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <set>
+
+#include "harness/check/progress_thresholds.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -176,6 +179,18 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) 
   }
   sort_marks(r);
   take_out_of_gap(r.found, groups);
+}
+
+bool was_stopped(const result& r) {
+  return std::ranges::any_of(r.self.frozen.lengths_ns,
+                             [](double ns) { return ns >= check::least_unserved_ns; });
+}
+
+cause stop_of(const result& r) {
+  const auto ns = std::llround(r.self.frozen.worst_share * static_cast<double>(r.window_ns));
+  return {cause_kind::load_generator,
+          {"bottleneck_stopped", {told_s(ns), told_s(r.window_ns)}},
+          resource::host};
 }
 
 void judge_own_freezes(result& r, std::span<const freeze> of_lockmark,

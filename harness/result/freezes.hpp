@@ -29,4 +29,9 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted);
 void judge_own_freezes(result& r, std::span<const freeze> of_lockmark,
                        std::span<const freeze> asleep);
 
+// Whether one of these freezes was longer than the stalls of a busy machine, as with SIGSTOP.
+bool was_stopped(const result& r);
+// That stop as the cause of the clients' waits, without its size.
+cause stop_of(const result& r);
+
 }  // namespace lockmark::run

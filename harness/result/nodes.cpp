@@ -1,8 +1,12 @@
 #include "harness/result/nodes.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <set>
+#include <span>
 
 #include "harness/check/progress_thresholds.hpp"
 #include "harness/config/url.hpp"
@@ -18,6 +22,10 @@ bool has_address(const std::string& error, const std::string& address) {
     return i < error.size() && std::isalnum(static_cast<unsigned char>(error[i])) != 0;
   };
   return at != std::string::npos && !continues(at - 1) && !continues(at + address.size());
+}
+
+bool has_nearly_all_errors(const failing_server& s) {
+  return static_cast<double>(s.errors) >= one_server_share * static_cast<double>(s.all_errors);
 }
 
 double mean_ns(std::int64_t ns, std::int64_t calls) {
@@ -51,67 +59,135 @@ std::optional<episode> only_episode(const std::vector<timeline_point>& timeline)
   return found.excess_ns > 0 ? std::optional(found) : std::nullopt;
 }
 
-}  // namespace
-
-std::optional<failing_server> find_failing_server(const result& r, std::uint64_t fewest_errors) {
+// The errors of an external client can be told apart only by the addresses in their texts.
+std::optional<failing_server> server_in_error_texts(const result& r) {
   const auto url = config::split_url(r.target);
   if (!url || url->hosts.size() < 2) return std::nullopt;
   std::optional<failing_server> found;
   for (const config::host_port& host : url->hosts) {
-    failing_server each{config::to_string(host), 0, ""};
+    failing_server each{config::to_string(host), 0, r.totals.errors.total(), ""};
     for (const error_counts::entry& e : r.totals.errors.texts) {
       if (!has_address(e.text, each.address)) continue;
       if (each.errors == 0) each.example = e.text;
       each.errors += e.count;
     }
-    const auto all = static_cast<double>(r.totals.errors.total());
-    if (each.errors < fewest_errors || static_cast<double>(each.errors) < one_server_share * all)
-      continue;
+    if (each.errors == 0 || !has_nearly_all_errors(each)) continue;
     if (found) return std::nullopt;  // the errors list several servers
     found = std::move(each);
   }
   return found;
 }
 
+// Sessions that all move from one node to the next show nothing about the nodes that they had not
+// tried yet.
+bool uses_nodes_side_by_side(const result& r) {
+  std::set<std::string> first;
+  for (const auto& [start, visit] : r.totals.visits) {
+    if (visit.since_ns == 0) first.insert(visit.server);
+  }
+  return first.empty() ? r.totals.nodes.size() > 1 : first.size() > 1;
+}
+
+std::optional<failing_server> node_with_errors(const result& r) {
+  if (!uses_nodes_side_by_side(r) || r.totals.errors.texts.empty()) return std::nullopt;
+  failing_server worst{.address = "", .example = r.totals.errors.texts.front().text};
+  for (const auto& [address, node] : r.totals.nodes) {
+    worst.all_errors += node.errors;
+    if (node.errors <= worst.errors) continue;
+    worst.address = address;
+    worst.errors = node.errors;
+  }
+  return worst.errors > 0 && has_nearly_all_errors(worst) ? std::optional(worst) : std::nullopt;
+}
+
+struct node_speed {
+  std::string address;
+  double calls = 0;
+  double mean_ns = 0;
+};
+
+// The slowest node comes first. An acquire also waits for its key, so it shows the node only if
+// keys were seldom contended.
+std::vector<node_speed> node_speeds(const result& r, bool counts_acquires) {
+  std::map<std::string, call_totals> visited;
+  for (const auto& [start, visit] : r.totals.visits) {
+    if (visit.calls.releases > 0) visited[visit.server] += visit.calls;
+  }
+  std::vector<node_speed> all;
+  for (const auto& [address, node] : r.totals.nodes) {
+    if (node.latency.empty()) continue;
+    const call_totals& c = visited[address];
+    // One stall does not make a node slow. It may extend into two more intervals than were silent.
+    const std::int64_t ns = static_cast<std::int64_t>(node.latency.sum_ns()) -
+                            (3 * c.silent_ns * static_cast<std::int64_t>(r.job.clients));
+    const std::int64_t calls = node.latency.count() + c.acquires;
+    all.push_back(
+        {address, static_cast<double>(calls),
+         counts_acquires ? mean_ns(ns + c.acquire_ns, calls) : mean_ns(ns, node.latency.count())});
+  }
+  std::ranges::sort(all, std::greater{}, &node_speed::mean_ns);
+  return all;
+}
+
+bool is_clearly_slower(double slow_ns, double other_ns) {
+  return slow_ns >= std::max(clear_factor * other_ns, other_ns + usual_step_ns);
+}
+
+}  // namespace
+
+std::optional<failing_server> find_failing_server(const result& r, std::uint64_t fewest_errors) {
+  auto found = server_in_error_texts(r).or_else([&r] { return node_with_errors(r); });
+  return found && found->errors >= fewest_errors ? found : std::nullopt;
+}
+
 std::optional<cause> find_server_errors(const result& r) {
   const std::optional<failing_server> server = find_failing_server(r);
-  if (!server ||
-      static_cast<double>(server->errors) < max_failed_share * static_cast<double>(r.attempts()))
+  if (!server || static_cast<double>(std::min(server->errors, r.totals.errors.total())) <
+                     max_failed_share * static_cast<double>(r.attempts()))
     return std::nullopt;
   return cause{cause_kind::errors,
                {"bottleneck_failing_server",
                 {server->address, fmt::to_string(server->errors),
-                 fmt::to_string(r.totals.errors.total()), server->example}},
+                 fmt::to_string(server->all_errors), server->example}},
                resource::outage};
 }
 
-// An acquire also waits for its key, so it shows the server only if keys were seldom contended.
 std::optional<cause> find_slow_server(const result& r, const wait_analysis& waits) {
-  std::map<std::string, call_totals> servers;
-  for (const auto& [start, visit] : r.totals.visits) {
-    if (visit.calls.releases > 0) servers[visit.server] += visit.calls;
+  const std::vector<node_speed> all = node_speeds(r, waits.key_share() < negligible_share);
+  const auto last_slow = std::ranges::adjacent_find(all, is_clearly_slower, &node_speed::mean_ns);
+  if (last_slow == all.end()) return std::nullopt;
+  const double next_ns = std::next(last_slow)->mean_ns;
+  // If its usual request is fast, the node has pauses, which find_paused_server() reports.
+  const stats::histogram& latency = r.totals.nodes.at(last_slow->address).latency;
+  if (r.totals.visits.empty() && is_negligible(latency.value_at_quantile(0.75), last_slow->mean_ns))
+    return std::nullopt;
+  std::vector<std::string> slow;
+  double excess_ns = 0;
+  for (const node_speed& node : std::span(all.begin(), std::next(last_slow))) {
+    slow.push_back(node.address);
+    excess_ns += node.calls * (node.mean_ns - next_ns);
   }
-  if (servers.size() < 2) return std::nullopt;
-  const bool counts_acquires = waits.key_share() < negligible_share;
-  // One stall does not make a server slow. It may extend into two more intervals than were silent.
-  const auto call_ns = [counts_acquires, &r](const auto& server) {
-    const call_totals& c = server.second;
-    const std::int64_t stalled_ns = 3 * c.silent_ns * static_cast<std::int64_t>(r.job.clients);
-    return counts_acquires
-               ? mean_ns(c.acquire_ns + c.release_ns - stalled_ns, c.acquires + c.releases)
-               : mean_ns(c.release_ns - stalled_ns, c.releases);
-  };
-  const auto slowest = *std::ranges::max_element(servers, {}, call_ns);
-  servers.erase(slowest.first);
-  const double slow_ns = call_ns(slowest);
-  const double next_ns = call_ns(*std::ranges::max_element(servers, {}, call_ns));
-  if (slow_ns < std::max(clear_factor * next_ns, next_ns + usual_step_ns)) return std::nullopt;
-  const auto calls = static_cast<double>(slowest.second.acquires + slowest.second.releases);
-  return cause{
-      cause_kind::server,
-      {"bottleneck_slow_server", {slowest.first, rough_time(slow_ns), rough_time(next_ns)}},
-      resource::server,
-      calls * (slow_ns - next_ns)};
+  return cause{cause_kind::server,
+               {slow.size() == 1 ? "bottleneck_slow_server" : "bottleneck_slow_servers",
+                {fmt::format("{}", fmt::join(slow, ", ")), rough_time(last_slow->mean_ns),
+                 rough_time(next_ns)}},
+               resource::server,
+               excess_ns};
+}
+
+std::optional<paused_server> find_paused_server(const result& r) {
+  // A release through a healthy member also waits if the cluster's leader pauses.
+  if (!r.totals.visits.empty() || r.totals.nodes.size() < 2) return std::nullopt;
+  paused_server worst;
+  for (const auto& [address, node] : r.totals.nodes) {
+    const auto ns = static_cast<double>(std::max(node.latency.max_ns(), node.longest_failure_ns));
+    worst.others_ns = std::max(worst.others_ns, std::min(ns, worst.longest_ns));
+    if (ns <= worst.longest_ns) continue;
+    worst.address = address;
+    worst.longest_ns = ns;
+  }
+  const double noise_ns = std::max(worst.others_ns, static_cast<double>(r.hiccup.max_ns()));
+  return is_clearly_slower(worst.longest_ns, noise_ns) ? std::optional(worst) : std::nullopt;
 }
 
 std::optional<cause> find_cluster_stall(const result& r) {

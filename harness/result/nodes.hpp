@@ -8,11 +8,12 @@
 
 namespace lockmark::run {
 
-// The server that nearly all errors name, if the target lists several.
+// The server that has nearly all errors, if the target has several.
 struct failing_server {
   std::string address;
   std::uint64_t errors = 0;
-  std::string example;  // the most common of them
+  std::uint64_t all_errors = 0;  // of all servers
+  std::string example;           // the most common of them
 };
 std::optional<failing_server> find_failing_server(const result& r,
                                                   std::uint64_t fewest_errors = fewest_failures);
@@ -20,8 +21,16 @@ std::optional<failing_server> find_failing_server(const result& r,
 // The same as a cause, if the errors are many.
 std::optional<cause> find_server_errors(const result& r);
 
-// The member through which calls took far longer than through any other.
+// The nodes whose calls took far longer than those of the others.
 std::optional<cause> find_slow_server(const result& r, const wait_analysis& waits);
+
+// The node whose slowest request took far longer than any request to another node.
+struct paused_server {
+  std::string address;
+  double longest_ns = 0;
+  double others_ns = 0;
+};
+std::optional<paused_server> find_paused_server(const result& r);
 
 // One period in which the calls to a cluster took far longer than in the rest of the run, although
 // their keys were free. It names the member whose clients alone got no replies.

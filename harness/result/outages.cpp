@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "harness/result/excuses.hpp"
 #include "harness/result/nodes.hpp"
@@ -36,6 +37,13 @@ bool server_kept_replying(const result& r) {
          !failed.empty() && !is_most(longest_ns, r.found.longest_gap_ns);
 }
 
+bool covers_gap(const result& r, std::int64_t from_ns, std::int64_t until_ns) {
+  const findings& found = r.found;
+  return is_most(covered_ns({{from_ns, until_ns}}, found.gap_began_ns,
+                            found.gap_began_ns + found.longest_gap_ns),
+                 found.longest_gap_ns);
+}
+
 // `has_failed`: calls failed, or the server was lost.
 message describe_outage(const result& r, bool has_failed) {
   const findings& found = r.found;
@@ -44,11 +52,22 @@ message describe_outage(const result& r, bool has_failed) {
   if (const auto server = find_failing_server(r, 1))
     return {"bottleneck_server_outage",
             {length, start, fmt::to_string(server->errors), server->address}};
-  if (has_failed) return {r.client ? "bottleneck_no_return" : "bottleneck_no_reply", {length}};
-  if (server_kept_replying(r)) return {"bottleneck_no_grant", {length}};
+  if (const auto node = find_paused_server(r);
+      node && is_most(node->longest_ns, found.longest_gap_ns))
+    return {"bottleneck_paused_server_outage",
+            {length, start, node->address, rough_time(node->longest_ns)}};
   const bool has_ended = found.gap_began_ns + found.longest_gap_ns + check::prompt_ns <
                          r.window_start_ns + r.window_ns;
   const bool has_passed = has_ended && has_one_stall(r) && r.success_rate() == 1;
+  for (const fault_finding& f : std::views::reverse(r.faults)) {
+    const std::int64_t at_ns = time_in(r, f.at_s);
+    if (!f.is_harmless &&
+        covers_gap(r, at_ns, std::max(at_ns + f.blocked_ns, time_in(r, f.at_s + f.for_s))))
+      return {has_passed ? "bottleneck_fault_stall" : "bottleneck_fault_outage",
+              {fmt::format("{:.1f}", f.at_s), length}};
+  }
+  if (has_failed) return {r.client ? "bottleneck_no_return" : "bottleneck_no_reply", {length}};
+  if (server_kept_replying(r)) return {"bottleneck_no_grant", {length}};
   return has_passed ? message{"bottleneck_passing_stall", {length, start}}
                     : message{"bottleneck_stall", {length}};
 }
@@ -118,6 +137,25 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
   const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
   if (waiting * stall_ns < notable_queue_share * all_ns) return std::nullopt;
   return outage(false, busy_ns * waiting * stall_ns / all_ns);
+}
+
+// A lock that has no queue keeps nothing for a waiter. A library may have a queue without saying
+// so.
+std::vector<dead_process_cause> find_dead_processes(const result& r, const wait_analysis& waits) {
+  const bool may_have_queue = r.lock_has.has(feature::server_wait) || r.client;
+  std::vector<dead_process_cause> all;
+  const auto add = [&](const waits::wait_behind_dead& wait, const char* id) {
+    if (wait.ns <= 0) return;
+    const message text{id,
+                       {tenths_of_seconds(wait.from_ns - r.window_start_ns),
+                        tenths_of_seconds(wait.until_ns - r.window_start_ns)}};
+    all.push_back({{cause_kind::outage, text, resource::outage, waits.of_all_keys(wait.ns)},
+                   covers_gap(r, wait.from_ns, wait.until_ns)});
+  };
+  add(r.found.waits.dead_holders, "bottleneck_dead_holders");
+  if (may_have_queue) add(r.found.waits.dead_waiters, "bottleneck_dead_waiters");
+  std::ranges::sort(all, std::greater{}, [](const dead_process_cause& d) { return d.why.ns; });
+  return all;
 }
 
 std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits) {

@@ -24,4 +24,11 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits);
 // The injected fault after which some keys stayed blocked for longest, while others were granted.
 std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& waits);
 
+// The waits for the permits of dead holders, and for the places of dead waiters. The longer first.
+struct dead_process_cause {
+  cause why;
+  bool covers_gap = false;  // the longest one between two grants
+};
+std::vector<dead_process_cause> find_dead_processes(const result& r, const wait_analysis& waits);
+
 }  // namespace lockmark::run

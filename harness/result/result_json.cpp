@@ -270,6 +270,22 @@ json server_cpu_section(const server_cpu& cpu) {
   return j;
 }
 
+json nodes_section(const totals_by_node& nodes) {
+  json all = json::array();
+  for (const auto& [address, node] : nodes) {
+    const stats::histogram& times = node.latency;
+    const auto if_any = [&times](std::int64_t ns) { return times.empty() ? json() : json(ns); };
+    all.push_back({{"address", address},
+                   {"requests", times.count()},
+                   {"errors", node.errors},
+                   {"mean_ns", times.empty() ? json() : json(std::llround(times.mean_ns()))},
+                   {"p50_ns", if_any(std::min(times.value_at_quantile(0.5), times.max_ns()))},
+                   {"p99_ns", if_any(std::min(times.value_at_quantile(0.99), times.max_ns()))},
+                   {"max_ns", if_any(times.max_ns())}});
+  }
+  return all;
+}
+
 json marks_section(const result& r) {
   json all = json::array();
   for (const mark& m : r.marks) {
@@ -440,7 +456,7 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.24";
+  j["schema_version"] = "1.25";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -474,6 +490,7 @@ json to_json(const result& r) {
   j["cost_per_acquire"] = cost_section(r);
   j["server_cpu_ns_per_cycle"] = r.server_cpu ? whole_or_null(r.server_cpu->ns_per_cycle) : json();
   j["server_cpu"] = r.server_cpu ? server_cpu_section(*r.server_cpu) : json();
+  j["nodes"] = nodes_section(r.totals.nodes);
   j["resources"] = resources_section(r);
   j["server"] = server_section(r);
   j["safety"] = safety_section(r);

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/result/client_queue.hpp"
 #include "harness/result/excuses.hpp"
+#include "harness/result/interruptions.hpp"
 #include "harness/result/nodes.hpp"
 
 namespace lockmark::run {
@@ -29,6 +32,10 @@ void apply_shortfalls(result& r) {
   if (auto found = explain_backlog(r)) all.push_back(std::move(*found));
   validity& v = r.verdict;
   v.reasons.insert(v.reasons.begin(), all.begin(), all.end());
+  if (begins_with_stop(r.account)) {
+    std::ranges::stable_partition(v.reasons.begin() + std::ssize(r.shortfalls), v.reasons.end(),
+                                  [](const message& m) { return m.is(finding_type::freeze); });
+  }
   v.incomplete = v.incomplete || !all.empty();
   if (!v.incomplete) return;
   v.valid = v.only_noise = v.invalid_only_for_errors = false;

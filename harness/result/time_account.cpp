@@ -10,6 +10,8 @@
 #include "harness/result/client_queue.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/failure_causes.hpp"
+#include "harness/result/freezes.hpp"
+#include "harness/result/interruptions.hpp"
 #include "harness/result/load_causes.hpp"
 #include "harness/result/nodes.hpp"
 #include "harness/result/outages.hpp"
@@ -48,6 +50,7 @@ class accountant {
   explicit accountant(const result& r) : r_(r), waits_(r), left_(waits_.times()) {}
 
   time_account settle() && {
+    book_stop();
     book_stalls();
     book_failures();
     book_handoffs();
@@ -63,12 +66,14 @@ class accountant {
       if (named.size() == most_named || c.ns < named_wait_share * account_.waited_ns) break;
       if (named.empty() || is_defect(c) || is_most(c.ns, named.front().ns)) named.push_back(c);
     }
-    std::ranges::stable_partition(named, is_defect);
+    const bool was_interrupted = begins_with_interruption(account_);
+    if (!was_interrupted) std::ranges::stable_partition(named, is_defect);
     // It limits the load whatever else does.
     if (const auto key = find_overloaded_key(r_);
         key && r_.job.key_count() > 1 && std::ranges::none_of(named, is_failure)) {
       std::erase_if(named, [](const cause& c) { return c.advice.is(finding_type::key_queue); });
-      const bool was_felt = named.empty() || waits_.key_share() >= negligible_share;
+      const bool was_felt =
+          named.empty() || (waits_.key_share() >= negligible_share && !was_interrupted);
       named.insert(named.begin() + (was_felt ? 0 : 1), *key);
       named.resize(std::min(named.size(), most_named));
     }
@@ -115,11 +120,30 @@ class accountant {
   double all_calls_ns() const { return left_.behind_releases + left_.in_handoffs + left_.in_calls; }
   double own_calls_ns() const { return std::max(1.0, waits_.times().in_calls); }
 
+  // A stop of lockmark costs every client its length, or else every arrival its time in the
+  // backlog.
+  void book_stop() {
+    if (!was_stopped(r_)) return;
+    const freezing& frozen = r_.self.frozen;
+    const auto window_ns = static_cast<double>(r_.window_ns);
+    double ns = take_any(frozen.share * left_.total());
+    if (r_.job.arrives_by_rate()) {
+      double squares = 0;
+      for (const double length_ns : frozen.lengths_ns) squares += length_ns * length_ns;
+      const double arrivals_per_ns = r_.self.offered_per_s / 1e9 / std::max(1U, r_.workers);
+      ns += arrivals_per_ns * squares / 2;
+    } else {
+      ns = std::max(ns, frozen.share * window_ns * r_.job.active_clients());
+    }
+    book(stop_of(r_), ns);
+  }
+
   void book_stalls() {
     const double stalled =
         std::max(r_.self.frozen.share, noise::share_above(&r_.hiccup, noise::time_slice_ns));
-    if (const noise::range& range = r_.verdict.range;
-        stalled > 0 && !has(finding_type::starved) && !has(finding_type::generator_cpu)) {
+    if (const noise::range& range = r_.verdict.range; stalled > 0 && !was_stopped(r_) &&
+                                                      !has(finding_type::starved) &&
+                                                      !has(finding_type::generator_cpu)) {
       const double late_ns = has_harmful_faults(r_.job) ? 0 : sum_of(series::timer_lag);
       const double backlog_ns = late_ns * range.backlog_ns / std::max(1.0, range.stalls_ns);
       // Clients that hardly wait are limited by their own holds, on a quiet host too.
@@ -147,6 +171,25 @@ class accountant {
     }
   }
 
+  // The claims of dead processes explain an outage that lies within their time. Returns whether
+  // they were booked.
+  bool book_dead_processes(std::optional<cause>& outage, double& unused_wait_ns) {
+    const std::size_t before = account_.causes.size();
+    const double all_ns = left_.total();
+    for (auto [why, covers_gap] : find_dead_processes(r_, waits_)) {
+      const bool is_outage = outage && covers_gap;
+      if (!is_outage && is_negligible(why.ns, all_ns)) continue;
+      double ns = take_calls(why.ns);
+      ns += take_from({&left_.in_pool}, why.ns - ns);
+      if (is_outage) {
+        ns = std::max(1.0, ns + std::exchange(unused_wait_ns, 0) + take_any(outage->ns - ns));
+        outage.reset();
+      }
+      book(why, ns);
+    }
+    return account_.causes.size() > before;
+  }
+
   // An outage has a length. The other failures leave no sign on the attempts that they delayed, so
   // the one with the most specific evidence gets all the remaining time.
   void book_failures() {
@@ -162,24 +205,26 @@ class accountant {
     for (const auto& failure :
          {find_starved_holders(r_), find_deadlocks(r_, waits_.busy_ns()), find_leak(r_)})
       book_rest(failure);
-    if (const auto outage = find_outage(r_, waits_);
-        outage && !is_explained && !is_gap_explained_) {
+    std::optional<cause> outage = is_gap_explained_ ? std::nullopt : find_outage(r_, waits_);
+    const bool is_behind_dead = !is_explained && book_dead_processes(outage, unused_wait_ns);
+    if (outage && !is_explained) {
       book(*outage, std::max(1.0, std::exchange(unused_wait_ns, 0) + take_any(outage->ns)));
-    } else if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_explained) {
+    } else if (const auto fault = find_blocking_fault(r_, waits_);
+               fault && !is_explained && !is_behind_dead) {
       const double share = fault->ns / own_calls_ns();
       const double held_ns = take_held_in_stall(fault->ns);
       book(*fault, held_ns + take_calls(fault->ns - held_ns) +
                        take_from({&left_.in_pool}, share * left_.in_pool));
     } else if (const auto stall = find_cluster_stall(r_);
-               stall && !is_explained && !is_gap_explained_) {
+               stall && !is_explained && !is_gap_explained_ && !is_behind_dead) {
       double ns = take_held_in_stall(stall->ns);
       ns += take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
                       stall->ns - ns);
       book(*stall, ns + take_any(stall->ns - ns));
     }
+    const bool may_starve = waits_.pool_share() < notable_queue_share && !is_behind_dead;
     for (const auto& failure :
-         {find_server_errors(r_),
-          waits_.pool_share() < notable_queue_share ? find_starved_role(r_) : std::nullopt,
+         {find_server_errors(r_), may_starve ? find_starved_role(r_) : std::nullopt,
           find_logged_errors(r_), refused_further_keys(r_), unindexed_rows(r_), oversized_burst(r_),
           find_refusals(r_)})
       book_rest(failure);
@@ -375,6 +420,8 @@ time_account account_for_time(const result& r) {
     return account;
   } else if (r.totals.counts.answered() > 0 && (r.job.burst == 0 || r.faults.empty())) {
     account = accountant(r).settle();
+  } else if (was_stopped(r) && is_most(r.self.frozen.share, 1)) {
+    account.named.push_back(stop_of(r));
   } else if (served_only_warmup(r)) {
     account.named = causes_of_warmup_backlog(r);
   } else if (const std::optional<cause> found = cause_without_account(r)) {

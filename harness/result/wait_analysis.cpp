@@ -7,6 +7,7 @@
 
 #include "harness/config/operations.hpp"
 #include "harness/external_session.hpp"
+#include "harness/result/nodes.hpp"
 #include "harness/result/phrases.hpp"
 
 namespace lockmark::run {
@@ -41,8 +42,10 @@ std::optional<double> lone_ns(const result& r, series s,
 bool releases_free_their_keys(const result& r) {
   const tally& n = r.totals.counts;
   const auto has_stalled = [](const auto& visit) { return visit.second.calls.silent_ns > 0; };
-  return !has_harmful_faults(r.job) && std::ranges::none_of(r.totals.visits, has_stalled) &&
-         r.found.orphaned == 0 && r.progress.state() == progress_state::ok &&
+  const bool has_stalled_node =
+      r.totals.nodes.size() > 1 && std::ranges::any_of(r.totals.visits, has_stalled);
+  return !has_harmful_faults(r.job) && !has_stalled_node && r.found.orphaned == 0 &&
+         r.progress.state() == progress_state::ok &&
          n[counter::release_doubt] + n[counter::release_unavailable] == 0;
 }
 
@@ -167,6 +170,13 @@ std::optional<cause> wait_analysis::stalled_calls() const {
       });
   if (stalled_ns <= 0 || longest_ns < threshold_ns || !r_.faults.empty()) return std::nullopt;
   if (is_most(r_.hiccup.max_ns(), longest_ns)) return std::nullopt;
+  if (const auto node = find_paused_server(r_); node && is_most(node->longest_ns, longest_ns)) {
+    return cause{cause_kind::server,
+                 {"bottleneck_paused_server",
+                  {node->address, rough_time(node->longest_ns), rough_time(node->others_ns)}},
+                 resource::stalls,
+                 stalled_ns};
+  }
   return cause{cause_kind::unknown,
                {"bottleneck_stalled_calls",
                 {rough_time(std::max(usual_ns, acquire_ns)), rough_time(longest_ns)}},

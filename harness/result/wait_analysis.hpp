@@ -41,6 +41,8 @@ class wait_analysis {
   waited_times times() const;
   // The times of the attempts that took at least this long.
   waits::split slower_than(double ns) const;
+  // Scales a time of the checked keys up to all keys.
+  double of_all_keys(double ns) const { return scale_ * ns; }
   // Shares of the busy time.
   double key_share() const;
   double pool_share() const;

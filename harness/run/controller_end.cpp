@@ -320,6 +320,8 @@ void run_controller::draw_conclusions(result& r) {
   prepare_texts(r.totals.writes.conflicts);
   for (trouble& t : r.troubles) prepare_texts(t.errors);
   for (auto& [start, visit] : r.totals.visits) visit.server = with_server_addresses(visit.server);
+  for (const auto& [address, node] : std::exchange(r.totals.nodes, {}))
+    r.totals.nodes[with_server_addresses(address)].merge(node);
   r.resources = resources_.result();
   r.logged_errors = errors_in_log(read_log(setup_.client_log, logged_before_), r.totals.errors);
   if (!own_trouble().empty()) r.end_as(ending::failed, own_trouble());

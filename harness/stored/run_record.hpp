@@ -398,6 +398,13 @@ struct server_cpu_section {
                   cycles_per_s, cores, idle_cores, main_thread_share, core_wait_share)
 };
 
+struct node_section {
+  string address;
+  uint64_t requests = 0, errors = 0;
+  number p50_ns, p99_ns, max_ns;
+  LOCKMARK_FIELDS(address, requests, errors, p50_ns, p99_ns, max_ns)
+};
+
 struct resource_use {
   double peak = 0, end = 0, growth = 0;
   LOCKMARK_FIELDS(peak, end, growth)
@@ -537,6 +544,7 @@ struct run_record {
   cost_section cost_per_acquire;
   number server_cpu_ns_per_cycle;
   server_cpu_section server_cpu;
+  vector<node_section> nodes;
   named<resource_use> resources;
   struct server_section {
     number items_per_grant;
@@ -561,7 +569,7 @@ struct run_record {
                   faults, stages, operations, roles, what_if, cluster, trace, burst, standby,
                   deadlocks, writes, quantiles, durations, waits, handoff, fairness,
                   cost_per_acquire, server_cpu_ns_per_cycle, server_cpu, resources, server, safety,
-                  harness, hosts, client, provenance, limits, conclusion)
+                  harness, hosts, client, provenance, limits, conclusion, nodes)
 
   format_limits earlier;
 

@@ -113,6 +113,16 @@ struct coupling {
   std::optional<finding> found() const;
 };
 
+// What a dead client may have left on a key. See dead_claims.hpp.
+enum class claim : std::uint8_t { permit, place };
+
+// The part of the `free` time in which such a claim may have kept the waiters out.
+struct wait_behind_dead {
+  double ns = 0;  // of all waiters together
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;
+};
+
 struct profile {
   static constexpr std::size_t most_keys = 5;
 
@@ -129,6 +139,9 @@ struct profile {
   double further_keys = 0;
   // For a mix: the time that all waiters together spent behind the holders of each operation.
   std::vector<double> held_by_operation_ns;
+
+  wait_behind_dead dead_holders;
+  wait_behind_dead dead_waiters;
 
   std::vector<key_wait> keys;        // those with the most waiting, in that order
   std::optional<slow_attempt> slow;  // within 10 % of the longest wait

@@ -39,11 +39,25 @@ profiler::profiler(const shape& s)
   if (s.operations > 1) profile_.held_by_operation_ns.resize(s.operations);
 }
 
+void profiler::count_behind_dead(const key_state& k, std::int64_t passed_ns) {
+  const std::optional<claim> blocker =
+      dead_claims_[k.claims - 1].blocker(k.holders + k.releasers, k.waiting_writers > 0);
+  if (!blocker || !in_window_ || k.waiters == 0) return;
+  wait_behind_dead& wait = blocker == claim::permit ? profile_.dead_holders : profile_.dead_waiters;
+  if (wait.ns == 0) wait.from_ns = k.read_ns - passed_ns;
+  wait.ns += static_cast<double>(passed_ns) * k.waiters;
+  wait.until_ns = k.read_ns;
+}
+
 inline void profiler::advance(key_state& k, std::int64_t at_ns) {
   const std::int64_t passed_ns = at_ns - k.read_ns;
   if (passed_ns <= 0) return;
   k.read_ns = at_ns;
-  if (k.holders + k.releasers < permits_) return;
+  if (k.holders + k.releasers < permits_) {
+    if (k.claims != 0) [[unlikely]]
+      count_behind_dead(k, passed_ns);
+    return;
+  }
   const auto run = [&](stopwatches& watches) {
     (k.holders >= permits_ ? watches.held_ns : watches.releasing_ns) += passed_ns;
     watches.stopped_ns = at_ns;
@@ -139,6 +153,28 @@ void profiler::granted(const event& e, double weight) {
   k.releasers = 0;
   k.is_read = c.is_reader;
   k.operation = e.operation;
+  if (k.claims != 0) [[unlikely]] {
+    dead_claims& claims = dead_claims_[k.claims - 1];
+    claims.granted(c.began_ns, c.is_reader, k.holders);
+    if (claims.empty()) k.claims = 0;
+  }
+}
+
+// A client that waits for a pooled connection has no place at the server.
+void profiler::died(const event& e) {
+  const client_state& c = state_of(e);
+  if (c.now != step::holding && (c.now != step::waiting || c.pool_waits > 0)) return;
+  key_state& k = *c.key;
+  advance(k, e.at_ns);
+  if (k.claims == 0) {
+    dead_claims_.emplace_back(permits_);
+    k.claims = static_cast<std::uint32_t>(dead_claims_.size());
+  }
+  if (c.now == step::holding) {
+    dead_claims_[k.claims - 1].holder_died(c.is_reader);
+  } else {
+    dead_claims_[k.claims - 1].waiter_died(e.at_ns);
+  }
 }
 
 void profiler::ended(const event& e, double weight) {
@@ -264,7 +300,7 @@ void profiler::end_release(client_state& c, std::int64_t at_ns) {
 
 void profiler::forget(std::uint32_t key) {
   key_state* const k = keys_.find(key);
-  if (k == nullptr || k->waiters + k->holders > 0) return;
+  if (k == nullptr || k->waiters + k->holders > 0 || k->claims != 0) return;
   k->waited.key = key;
   const bool has_room = forgotten_.size() < most_forgotten_keys;
   if (k->waited.attempts > 0 && (has_room || k->waited.wait_ns > forgotten_.back().wait_ns)) {
@@ -273,7 +309,10 @@ void profiler::forget(std::uint32_t key) {
   keys_.erase(key);
 }
 
-void profiler::window_ended() {
+void profiler::window_ended(std::int64_t at_ns) {
+  for (const client_state& c : clients_) {
+    if (c.now == step::waiting && c.key->claims != 0) advance(*c.key, at_ns);
+  }
   in_window_ = false;
   std::map<std::uint32_t, key_queue> queues;
   for (std::uint32_t seat = 0; seat < clients_.size(); ++seat) {

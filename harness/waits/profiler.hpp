@@ -19,6 +19,7 @@
 #include "harness/check/history.hpp"
 #include "harness/check/key_map.hpp"
 #include "harness/waits/coupling_meter.hpp"
+#include "harness/waits/dead_claims.hpp"
 #include "harness/waits/profile.hpp"
 
 namespace lockmark::waits {
@@ -47,12 +48,14 @@ class profiler {
   void settled(const check::event& e);
   void released(const check::event& e);
   void release_ended(const check::event& e);
+  // The client's process died. Call this before the end of its wait or hold.
+  void died(const check::event& e);
 
   // Discards the state of a key that has no attempt or hold in progress.
   void forget(std::uint32_t key);
   void window_began() { is_past_warmup_ = in_window_ = true; }
   // Records who holds and awaits which key.
-  void window_ended();
+  void window_ended(std::int64_t at_ns);
 
   profile result() const;
 
@@ -70,6 +73,7 @@ class profiler {
     std::uint32_t releasers = 0;
     std::uint32_t grants = 0;
     std::uint32_t waiting_writers = 0;
+    std::uint32_t claims = 0;    // its place in dead_claims_, from 1; 0: it has none
     bool is_read = false;        // its latest grant went to a reader
     std::uint8_t operation = 0;  // of that grant
     stopwatches for_writers;
@@ -112,6 +116,7 @@ class profiler {
     return clients_[check::seat_of(e, shape_.steps)];
   }
   void advance(key_state& k, std::int64_t at_ns);
+  void count_behind_dead(const key_state& k, std::int64_t passed_ns);
   void catch_up(client_state& c, std::int64_t at_ns);
   void add_step(const check::event& e, const split& parts, double weight);
   void end_wait(client_state& c, const check::event& e, double weight);
@@ -125,6 +130,7 @@ class profiler {
   std::vector<stepped_attempt> stepped_;  // by client; grows when needed
   std::vector<turn> awaited_turns_;       // a ring of finished turns for which somebody waited
   std::size_t turns_kept_ = 0;
+  std::vector<dead_claims> dead_claims_;
   std::vector<key_wait> forgotten_;  // those with the most waiting
   std::int64_t slow_from_ns_ = -1;   // a longer wait replaces the slow attempt
   bool is_past_warmup_ = false;

@@ -213,7 +213,7 @@ TEST(wait_profile, lists_clients_whose_calls_never_returned_as_waiters) {
   feed_one_long_wait(p);
   feed(p, {1100, 0, 7, 2, event_kind::began});
   feed(p, {5000, in_doubt, 7, 2, event_kind::ended});
-  p.window_ended();
+  p.window_ended(6000);
   const profile found = p.result();
   ASSERT_EQ(found.at_end.size(), 1U);
   EXPECT_THAT(found.at_end[0].holders, ElementsAre(1));

@@ -25,7 +25,9 @@ class model_session final : public session {
   task<outcome<grant>> renew(request r) override { return lease(operation::renew, r); }
   task<outcome<nothing>> release(request r) override { return send_pooled(operation::release, r); }
   bool alive() const override { return true; }
-  std::string server() const override { return server_.address_of(node_); }
+  std::string server() const override {
+    return server_.routes_keys() ? "" : server_.address_of(node_);
+  }
   task<void> close() override { co_return; }
   traffic sent() const override { return {.commands = calls_, .round_trips = calls_}; }
 
@@ -77,7 +79,7 @@ class model_session final : public session {
                             .participant = participant_,
                             .asked = r,
                             .sent = process_.events.now(),
-                            .node = node_});
+                            .node = server_.routes_keys() ? server_.node_of(r.key) : node_});
     c.on_reply = [this, &replied] {
       replied.set();
       process_.wake();
@@ -86,7 +88,10 @@ class model_session final : public session {
     c.on_reply = nullptr;
     if (token != nullptr) *token = c.token;
     c.returned = process_.events.now();
-    if (c.reply.in_doubt() || c.reply.refused(refusal::unavailable)) {
+    const bool has_failed = c.reply.in_doubt() || c.reply.refused(refusal::unavailable);
+    if (server_.routes_keys() && who_.on_request)
+      who_.on_request(server_.address_of(c.node), c.sent, has_failed);
+    if (has_failed) {
       who_.on_error((server().empty() ? "model" : server()) +
                     (is_in_time ? ": connection failed" : ": no reply"));
     }

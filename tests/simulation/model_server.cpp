@@ -23,6 +23,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       binds_connections_(settings.value("binds_connections", false)),
       session_timeout_(seconds_in(settings.value("session_timeout", 0.0))),
       nodes_(settings.value("nodes", 1)),
+      routes_keys_(settings.value("routes_keys", false)),
       bad_node_(settings.value("bad_node", json())),
       work_(settings.value("work", json::array())),
       defect_(settings.at("defect")),
@@ -34,7 +35,7 @@ call& model_server::send(call next) {
   call& c = calls_.emplace_back(std::move(next));
   participants_[c.client] = c.participant;
   const bool was_cut = links_[c.participant].was_cut || links_[everyone].was_cut;
-  if (link_is(c, link_mode::cut)) {
+  if (link_is(c, link_mode::cut) || is_down(c.node)) {
     time_.at(time_.now() + rtt_, [&c] { finish(c, refusal::unavailable); });
   } else if (was_cut && strikes("no_reconnect", c)) {
     const duration failing = std::chrono::milliseconds{50};
@@ -55,9 +56,14 @@ std::string model_server::address_of(std::uint32_t node) const {
   return nodes_ == 1 ? "" : "node" + std::to_string(node) + ".invalid:1";
 }
 
+bool model_server::is_down(std::uint32_t node) const {
+  return window_ && bad_node_.contains("down") && bad_node_.at("node") == node;
+}
+
 // The bad node is always slow, or stalls once.
 duration model_server::node_delay(const call& c) const {
-  if (bad_node_.is_null() || bad_node_.at("node") != c.node) return {};
+  if (bad_node_.is_null() || bad_node_.at("node") != c.node || bad_node_.contains("down"))
+    return {};
   if (bad_node_.contains("delay")) return seconds_in(bad_node_.at("delay"));
   const duration age = time_.now() - window_.value_or(time_.now());
   const duration end = seconds_in(bad_node_.at("end"));

@@ -36,7 +36,7 @@ struct call {
   outcome<nothing> reply = doubt::deadline;
   std::optional<time_point> returned{};
   std::uint64_t token = 0;  // of a grant
-  std::uint32_t node = 0;   // that its instance is connected to
+  std::uint32_t node = 0;   // that gets it
   bool is_disconnected = false;
   bool was_wronged = false;  // by the defect or the quota
 };
@@ -60,7 +60,9 @@ class model_server {
   // Whether a pooled connection stays with its client until the release, as in SQL.
   bool binds_connections() const { return binds_connections_; }
   bool has_sessions() const { return session_timeout_ > duration{}; }
-  std::uint32_t node_of(std::uint32_t instance) const { return instance % nodes_; }
+  // Whether each key has a node, as in Redis Cluster. Otherwise each instance has one.
+  bool routes_keys() const { return routes_keys_; }
+  std::uint32_t node_of(std::uint32_t instance_or_key) const { return instance_or_key % nodes_; }
   // Empty if there is only one.
   std::string address_of(std::uint32_t node) const;
 
@@ -95,6 +97,7 @@ class model_server {
   void release(call& c);
   bool is_sharer(const call& c) const { return c.asked.shared || permits_ > 1; }
   bool has_room_for(const call& c);
+  bool is_down(std::uint32_t node) const;
   duration node_delay(const call& c) const;
   void end_sessions_of(std::uint32_t participant);
   void share_with(call& c);
@@ -119,6 +122,7 @@ class model_server {
   const bool binds_connections_;
   const duration session_timeout_;  // 0: it has leases instead
   const std::uint32_t nodes_;
+  const bool routes_keys_;
   const json bad_node_;
   const json work_;
   const json defect_;

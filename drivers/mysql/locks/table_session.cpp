@@ -27,6 +27,11 @@ task<outcome<nothing>> table_session::work(request r) {
   co_return nothing{};
 }
 
+std::string table_session::server() const {
+  const endpoint& at = pool_.connector().current_server();
+  return to_string(config::host_port{at.host, at.port});
+}
+
 traffic table_session::sent() const {
   traffic all = pool_.sent();
   if (work_pool_) all += work_pool_->sent();

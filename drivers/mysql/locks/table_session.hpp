@@ -36,6 +36,7 @@ class table_session : public session {
   bool alive() const override { return true; }  // rows outlive connections
   task<void> close() override;
   traffic sent() const override;
+  std::string server() const override;
 
  protected:
   // Executes one statement for the request's client. Done: the server did, or refused it as a

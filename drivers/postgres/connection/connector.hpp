@@ -16,6 +16,8 @@ class connector {
   // Both arguments must outlive this.
   connector(route& hosts, const greeting& setup) : route_(hosts), setup_(setup) {}
 
+  const endpoint& current_server() const { return route_.at(); }
+
   bool is_usable(connection& link) const { return !link.broken() && route_.leads_to(link.where()); }
 
   task<reached> connect(loop& l, connection& link, time_point deadline, sql::login_kind kind) const;

@@ -31,6 +31,11 @@ task<outcome<nothing>> lock_session::work(request r) {
   co_return nothing{};
 }
 
+std::string lock_session::server() const {
+  const endpoint& at = pool_.connector().current_server();
+  return to_string(config::host_port{at.host, at.port});
+}
+
 traffic lock_session::sent() const {
   traffic all = pool_.sent();
   if (work_pool_) all += work_pool_->sent();

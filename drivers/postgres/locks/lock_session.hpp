@@ -32,6 +32,7 @@ class lock_session : public session {
   bool alive() const override { return true; }  // rows outlive connections
   task<void> close() override;
   traffic sent() const override;
+  std::string server() const override;
 
  protected:
   // Executes one statement for the request's client. Done: the server did. Refused: it certainly

@@ -32,6 +32,12 @@ std::string cause_in(const reply& r) {
   return excerpt(r.text.substr(0, r.text.find(is_redirection ? " " : " script: ")));
 }
 
+// Redirections and a missing script are part of normal operation.
+bool is_node_error(const reply& r) {
+  return r.is(reply::kind::error) && !r.is_error("MOVED") && !r.is_error("ASK") &&
+         !r.is_error("TRYAGAIN") && !r.is_error("NOSCRIPT") && !is_denied(r);
+}
+
 }  // namespace
 
 bool is_no_master(const reply& r) {
@@ -105,6 +111,9 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     if (!on.is_open() || on.is_idle(now)) co_await on.close_if_stale();
     if (!leads_to_master(on)) {
       error = co_await reach(on, until.connect_by(now));
+      // Without a known primary, the link still points at a sentinel.
+      if (error && (how_ != target::form::sentinel || on.at() == at_->master()))
+        note_request(on, now, true);
       now = loop_.now();
       if (!error && until.has_timed_out(now) && !until.is_exhausted(now)) {
         co_return refusal::deadline;
@@ -124,6 +133,7 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     // A command that was not sent completely is not executed.
     if (error) {
       on.close();
+      note_request(on, now, true);
       co_return unavailable(error, treatment);
     }
     ++count_.round_trips;
@@ -138,8 +148,10 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
         const received got = co_await on.receive(reply_by);
         on.feed(got, reply_by, error);
       }
-      if (error) co_return lost(on, error, treatment);
+      if (error) break;
     }
+    note_request(on, now, error || is_node_error(r));
+    if (error) co_return lost(on, error, treatment);
     if (!r.is(reply::kind::error)) {
       if (treatment == errors::throw_them) demand_shape(on, r);
       co_return std::move(r);

@@ -38,8 +38,13 @@ class link {
   lane* shared() const { return lane_.get(); }
 
   // The server to connect to; initially the target's first host.
-  void aim_at(const host_port& h) { at_ = h; }
+  void aim_at(const host_port& h) {
+    at_ = h;
+    address_ = to_string(h);
+  }
   const host_port& at() const { return at_; }
+  // The same as "HOST:PORT".
+  const std::string& address() const { return address_; }
 
   // Connects, logs in and chooses the database. Throws no_server when the server refuses the login.
   task<std::error_code> open(time_point deadline);
@@ -104,6 +109,7 @@ class link {
   const target& where_;
   traffic& count_;
   host_port at_;
+  std::string address_ = to_string(at_);
   reply_parser parser_;
   std::array<char, 2048> room_;
   std::size_t owed_ = 0;

@@ -65,8 +65,14 @@ class topology_cache {
     if (listener_) listener_();
   }
 
-  // Where the session's connections report the causes of their failures: instance::on_error.
-  void report_errors_to(std::function<void(std::string_view)> sink) { on_error_ = std::move(sink); }
+  // Where the session's connections report their requests, and the causes of their failures.
+  void report_to(const instance& who) {
+    on_error_ = who.on_error;
+    on_request_ = who.on_request;
+  }
+  void report_request(const link& on, time_point sent, bool failed) const {
+    if (on_request_) on_request_(on.address(), sent, failed);
+  }
   void report_error(std::string_view text) const {
     if (on_error_) on_error_(text);
   }
@@ -126,6 +132,7 @@ class topology_cache {
   bool found_ = false;
   bool asks_role_ = true;
   std::function<void(std::string_view)> on_error_;
+  decltype(instance::on_request) on_request_;
   std::function<void()> listener_;
   std::deque<signal*> waiting_;  // for the end of the look in progress
 };

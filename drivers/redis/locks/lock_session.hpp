@@ -87,7 +87,7 @@ class lock_session : public session {
     for (const target& where : run.places) {
       topology_cache& at =
           *topology_.emplace_back(std::make_unique<topology_cache>(l, where, sent_));
-      at.report_errors_to(who.on_error);
+      at.report_to(who);
       if (who.connections.is_shared()) shared_.emplace_back(l, where, sent_);
       if (who.connections.is_pool()) pools_.emplace_back(l, at, sent_, who);
       auto& here = clients_.emplace_back();
