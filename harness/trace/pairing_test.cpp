@@ -97,6 +97,69 @@ TEST(trace_monitor, retries_are_one_request_and_leases_expire) {
                                           HasSubstr("a failed attempt (line 4)")));
 }
 
+// Each script is "MILLISECONDS CLIENT CALL;COMMAND;COMMAND...".
+std::string script_output(const std::vector<std::string>& scripts, bool lists_call_last = false) {
+  std::vector<std::string> lines;
+  for (const std::string& script : scripts) {
+    const auto parts = split(script, ';');
+    if (!lists_call_last) lines.emplace_back(parts[0]);
+    for (std::size_t i = 1; i < parts.size(); ++i)
+      lines.push_back(fmt::format("{} lua {}", std::stoi(script), parts[i]));
+    if (lists_call_last) lines.emplace_back(parts[0]);
+  }
+  return monitor_output(lines);
+}
+
+TEST(trace_monitor, follows_a_hash_lock_through_reentry_and_a_long_wait) {
+  const std::vector<std::string> scripts{
+      "0 c1 EVALSHA 11 1 a 9000 t1",  // the server does not know the script yet
+      "0 c1 EVAL take 1 a 9000 t1;exists a;hincrby a t1 1;pexpire a 9000",
+      "5 c2 EVALSHA 11 1 a 9000 t2;exists a;hexists a t2;pttl a",
+      "7 c1 EVALSHA 11 1 a 9000 t1;exists a;hexists a t1;hincrby a t1 1;pexpire a 9000",
+      "9 c1 EVALSHA 22 2 a latch t1;get latch;hexists a t1;hincrby a t1 -1;set latch 0 px 50",
+      "10 c1 DEL latch",
+      "20 c3 EVALSHA 22 2 a latch t3;get latch;hexists a t3",
+      "3000 c1 EVALSHA 22 2 a latch t1;get latch;hexists a t1;hincrby a t1 -1;del a;set latch 1",
+      "3001 c4 EVALSHA 11 1 a 9000 t2;exists a;hincrby a t2 1;pexpire a 9000",
+      "3002 c1 EVALSHA 11 1 a 9000 t1;exists a;hexists a t1;pttl a",
+      "3011 c2 EVALSHA 22 2 a latch t2;get latch;hexists a t2;hincrby a t2 -1;del a"};
+  for (const bool lists_call_last : {false, true})
+    EXPECT_EQ(rows_in(script_output(scripts, lists_call_last)), "0 a 3000000;5 a 10000;");
+}
+
+TEST(trace_monitor, follows_other_locks_that_scripts_take) {
+  const std::string release = "30 c1 EVALSHA 22 1 a t1;get a;del a";
+  EXPECT_EQ(rows_in(script_output({"0 c1 EVALSHA 11 1 a t1;exists a;psetex a 900 t1",
+                                   "5 c2 EVALSHA 11 1 a t2;exists a", release,
+                                   "35 c2 EVALSHA 11 1 a t2;exists a;psetex a 900 t2",
+                                   "45 c2 EVALSHA 22 1 a t2;get a;del a"})),
+            "0 a 30000;5 a 10000;");
+  EXPECT_EQ(rows_in(script_output({"0 c1 EVALSHA 11 1 a t1;setnx a t1;pexpire a 900",
+                                   "5 c1 EVALSHA 11 1 a t1;setnx a t1;get a;pexpire a 900", release,
+                                   "50 c1 EVALSHA 11 1 a t1;setnx a t1;pexpire a 900"})),
+            "0 a 30000;50 a -1;");
+  EXPECT_EQ(rows_in(script_output({"0 c1 EVALSHA 11 1 a t1;hget a by;hset a by t1 depth 1",
+                                   "5 c1 EVALSHA 11 1 a t1;hget a by;hincrby a depth 1;expire a 9",
+                                   "30 c1 EVALSHA 22 1 a t1;hget a by;hincrby a depth -1;del a"})),
+            "0 a 30000;");
+}
+
+TEST(trace_monitor, each_reader_has_its_own_hold) {
+  EXPECT_EQ(
+      rows_in(script_output({"0 c1 EVALSHA 11 1 a t1;hget a mode;hset a mode read;hset a t1 1",
+                             "5 c2 EVALSHA 11 1 a t2;hget a mode;hincrby a t2 1",
+                             "20 c1 EVALSHA 22 1 a t1;hincrby a t1 -1;hdel a t1",
+                             "45 c2 EVALSHA 22 1 a t2;hincrby a t2 -1;hdel a t2;del a"})),
+      "0 a 20000;5 a 40000;");
+}
+
+TEST(trace_monitor, caches_and_markers_are_no_locks) {
+  EXPECT_EQ(rows_in(script_output({"0 c1 SET lock:1 t1 NX", "1 c2 SET seen:1 1 NX EX 60",
+                                   "2 c2 EVALSHA 11 1 cache:1 v;get cache:1;setex cache:1 60 v",
+                                   "3 c2 DEL cache:1", "30 c1 DEL lock:1"})),
+            "0 lock:1 30000;");
+}
+
 TEST(trace_monitor, an_error_quotes_no_command) {
   EXPECT_THAT(rows_in(monitor_output({"0 c1 AUTH hunter2"})),
               AllOf(HasSubstr("no SET NX"), testing::Not(HasSubstr("hunter2"))));
