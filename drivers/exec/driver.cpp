@@ -307,6 +307,12 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
       const auto more = handshake_warnings(ready, setup_.options, what_.argv);
       warnings_.insert(warnings_.end(), more.begin(), more.end());
     }
+  } catch (const no_server& e) {
+    const bool is_unverified = !transport.empty() && server_.tls.on && !server_.tls.verify;
+    const char* const hint = "; the target uses TLS without verification (setup.tls_verify)";
+    failure = is_unverified ? std::make_exception_ptr(no_server(std::string(e.what()) + hint))
+                            : std::current_exception();
+    needs_wipe_ = false;
   } catch (...) {
     failure = std::current_exception();
     needs_wipe_ = false;

@@ -28,6 +28,9 @@ func connect(setup *lockmark.Setup) (err error) {
 	config.Net, config.Addr, config.DBName = "tcp", setup.Hosts[0], setup.Path
 	config.User, config.Passwd = setup.User, setup.Password
 	config.TLSConfig = strconv.FormatBool(setup.TLS)
+	if setup.TLS && !setup.TLSVerify {
+		config.TLSConfig = "skip-verify"
+	}
 	config.InterpolateParams = true // one round trip for each query
 	if pool, err = sql.Open("mysql", config.FormatDSN()); err != nil {
 		return err

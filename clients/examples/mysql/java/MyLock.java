@@ -53,7 +53,8 @@ public class MyLock extends Adapter<AtomicReference<Connection>> {
   private Connection open() throws SQLException {
     String url = "jdbc:mariadb://" + setup.hosts.get(0) + "/" + setup.path
         + "?connectTimeout=2000&socketTimeout=2000&"
-        + (setup.tls ? "sslMode=verify-full" : "sslMode=disable&allowPublicKeyRetrieval=true");
+        + (setup.tls ? "sslMode=" + (setup.tlsVerify ? "verify-full" : "trust")
+            : "sslMode=disable&allowPublicKeyRetrieval=true");
     return DriverManager.getConnection(url, setup.user, setup.password);
   }
 

@@ -29,7 +29,8 @@ lockmark.run({
   async connect(setup) {
     const { host, port, user, password, path: database } = setup;
     pool = mysql.createPool({
-      host, port, user, password, database, ssl: setup.tls ? { verifyIdentity: true } : undefined,
+      host, port, user, password, database,
+      ssl: setup.tls ? { rejectUnauthorized: setup.tlsVerify, verifyIdentity: true } : undefined,
       connectionLimit: 0, connectTimeout: 2000,
     });
     await pool.query("SELECT 1");

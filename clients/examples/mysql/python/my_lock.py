@@ -46,10 +46,13 @@ class MyLock(lockmark.Adapter):
 
     def open(self) -> Connection:
         setup = self.setup
+        tls = ssl.create_default_context(cafile=setup.tls_ca or None) if setup.tls else None
+        if tls and not setup.tls_verify:
+            tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
         return Connection(
             host=setup.host, port=setup.port, user=setup.user, password=setup.password.encode(),
             database=setup.path or None, autocommit=True, connect_timeout=2, read_timeout=2,
-            ssl=ssl.create_default_context() if setup.tls else None, ssl_disabled=not setup.tls,
+            ssl=tls, ssl_disabled=not setup.tls,
         )
 
     def acquire(self, call: lockmark.Call) -> Hold | None:

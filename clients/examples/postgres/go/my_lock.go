@@ -25,8 +25,10 @@ var pool *sql.DB
 func connect(setup *lockmark.Setup) (err error) {
 	address := url.URL{Scheme: "postgres", Host: setup.Hosts[0], Path: setup.Path,
 		User: url.UserPassword(setup.User, setup.Password), RawQuery: "sslmode=disable"}
-	if setup.TLS {
+	if setup.TLS && setup.TLSVerify {
 		address.RawQuery = "sslmode=verify-full"
+	} else if setup.TLS {
+		address.RawQuery = "sslmode=require"
 	}
 	if pool, err = sql.Open("pgx", address.String()); err != nil {
 		return err

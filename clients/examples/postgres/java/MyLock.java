@@ -51,7 +51,8 @@ public class MyLock extends Adapter<AtomicReference<Connection>> {
 
   private Connection open() throws SQLException {
     String url = "jdbc:postgresql://" + setup.hosts.get(0) + "/" + setup.path
-        + "?connectTimeout=2&socketTimeout=2&sslmode=" + (setup.tls ? "verify-full" : "disable");
+        + "?connectTimeout=2&socketTimeout=2&sslmode="
+        + (!setup.tls ? "disable" : setup.tlsVerify ? "verify-full" : "require");
     return DriverManager.getConnection(url, setup.user, setup.password);
   }
 

@@ -43,10 +43,13 @@ class MyLock(lockmark.Adapter):
 
     def open(self) -> Connection:
         setup = self.setup
+        tls = ssl.create_default_context(cafile=setup.tls_ca or None) if setup.tls else None
+        if tls and not setup.tls_verify:
+            tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
         return Connection(
             setup.user, host=setup.host, port=setup.port, database=setup.path or None,
             password=setup.password, timeout=2,
-            ssl_context=ssl.create_default_context() if setup.tls else False,
+            ssl_context=tls or False,
         )
 
     def acquire(self, call: lockmark.Call) -> Hold | None:
