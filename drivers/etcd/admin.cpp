@@ -21,7 +21,7 @@
 #include "drivers/etcd/inspection/quota.hpp"
 #include "drivers/etcd/inspection/sampler.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/base/storage_baseline.hpp"
+#include "harness/base/quota_baseline.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::etcd {
@@ -92,7 +92,7 @@ class etcd_admin final : public server_admin {
     if (std::ranges::any_of(members_.all(), &member_report::has_status)) co_return quota_;
     co_await connect(deadline);
     const found now = co_await read(get_request(run_ + marker_name), deadline);
-    const revision first = storage_baseline("revision of " + where_.name(), now.at);
+    const revision first = quota_baseline("revision of " + where_.name(), now.at);
     co_return quota_of_revisions(now.at - first, bytes_per_grant(run_), where_.quota_share);
   }
 

@@ -1,6 +1,6 @@
 lockmark_library(lm_base OPTIMIZE O2
   SOURCES files.cpp glob.cpp messages.cpp process.cpp redact.cpp url_text.cpp
-    input_file.cpp key_set.cpp key_space.cpp storage_baseline.cpp
+    input_file.cpp key_set.cpp key_space.cpp quota_baseline.cpp
     syscalls.cpp child_process.cpp process_guard.cpp
     folder_lock.cpp interrupts.cpp password_source.cpp password_command.cpp memory_file.cpp
   USES fmt::fmt)

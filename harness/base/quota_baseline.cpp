@@ -1,4 +1,4 @@
-#include "harness/base/storage_baseline.hpp"
+#include "harness/base/quota_baseline.hpp"
 
 #include <fmt/core.h>
 
@@ -11,7 +11,7 @@
 namespace lockmark {
 namespace {
 
-constexpr const char* baselines_variable = "LOCKMARK_GATE_STORAGE";
+constexpr const char* baselines_variable = "LOCKMARK_GATE_QUOTAS";
 
 // The file is in memory, and disappears with the command's first process.
 std::string baselines_file() {
@@ -22,17 +22,17 @@ std::string baselines_file() {
 
 }  // namespace
 
-std::int64_t storage_baseline(const std::string& server, std::int64_t used) {
+std::int64_t quota_baseline(const std::string& quota, std::int64_t used) {
   std::ifstream known(baselines_file());
   std::string name;
   for (std::int64_t first = 0; known >> std::quoted(name) >> first;) {
-    if (name == server) return first;
+    if (name == quota) return first;
   }
-  std::ofstream(baselines_file(), std::ios::app) << std::quoted(server) << ' ' << used << '\n';
+  std::ofstream(baselines_file(), std::ios::app) << std::quoted(quota) << ' ' << used << '\n';
   return used;
 }
 
-std::string storage_baseline_variable() {
+std::string quota_baseline_variable() {
   return fmt::format("{}={}", baselines_variable, baselines_file());
 }
 

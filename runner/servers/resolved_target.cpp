@@ -12,7 +12,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/password_command.hpp"
-#include "harness/base/storage_baseline.hpp"
+#include "harness/base/quota_baseline.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -122,8 +122,8 @@ local::setting_warnings warn_of_settings(const local::cluster_info& cluster) {
 }
 
 std::vector<std::string> settings_environment(const resolved_target& where) {
-  if (local::settings_in(where.local_name).empty()) return {storage_baseline_variable()};
-  return {storage_baseline_variable(), fmt::format("{}={}", local_name_variable, where.local_name),
+  if (local::settings_in(where.local_name).empty()) return {quota_baseline_variable()};
+  return {quota_baseline_variable(), fmt::format("{}={}", local_name_variable, where.local_name),
           fmt::format("{}={}", setting_warnings_variable, local::to_json(where.setting_warnings))};
 }
 
@@ -156,7 +156,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
   local::cluster own = local::cluster::start(name, with);
   resolved_target p = at_local(own.info(), name);
   for (const local::server_info& server : own.servers()) {
-    storage_baseline(fmt::format("127.0.0.1:{}", server.port), temporary_storage);
+    quota_baseline(fmt::format("127.0.0.1:{}", server.port), temporary_server);
   }
   p.between = std::move(between);
   p.own = std::move(own);

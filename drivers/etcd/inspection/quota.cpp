@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "harness/base/lists.hpp"
-#include "harness/base/storage_baseline.hpp"
+#include "harness/base/quota_baseline.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -136,8 +136,8 @@ std::vector<member_report> with_budgets(std::vector<member_report> members, doub
   for (member_report& m : members) {
     if (!m.has_status() || m.status.quota < 0) continue;
     const storage now = storage_of(m, 0);
-    const std::int64_t first = storage_baseline(m.address, static_cast<std::int64_t>(now.used));
-    if (first == temporary_storage) continue;
+    const std::int64_t first = quota_baseline(m.address, static_cast<std::int64_t>(now.used));
+    if (first == temporary_server) continue;
     m.used_at_start = static_cast<double>(first);
     m.budget = share * (now.quota - m.used_at_start);
   }

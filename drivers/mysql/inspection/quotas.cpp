@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "harness/base/quota_baseline.hpp"
+
 namespace lockmark::mysql {
 namespace {
 
@@ -47,13 +49,15 @@ task<quota_status> quota_watch::check(inspector& server, time_point deadline) {
       "SHOW GLOBAL STATUS WHERE Variable_name IN "
       "('Questions','Connections','Com_insert','Com_update','Com_delete')",
       deadline);
-  if (baseline_.empty()) baseline_ = status;
+  if (status.empty()) co_return result;
   for (const hourly_quota& quota : quotas_) {
     const std::uint64_t now = quota_usage(quota, status);
-    const std::uint64_t used = now - std::min(now, quota_usage(quota, baseline_));
+    const std::string name = fmt::format("{} of {}", quota.name, server.link().where().shown());
+    const std::int64_t first = quota_baseline(name, static_cast<std::int64_t>(now));
+    const std::uint64_t used = now - std::min(now, static_cast<std::uint64_t>(first));
     if (used < quota.budget()) continue;
     result.stop_reason = fmt::format(
-        "the run may have used {} of the account's quota ({} {}): shorten the run, use fewer "
+        "the command may have used {} of the account's quota ({} {}): shorten the run, use fewer "
         "keys, or use an account without this limit",
         used, quota.name, quota.limit);
   }

@@ -35,7 +35,6 @@ class quota_watch {
  private:
   bool started_ = false;
   hourly_quotas quotas_;
-  variables baseline_;
 };
 
 }  // namespace lockmark::mysql
