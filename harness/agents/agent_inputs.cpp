@@ -159,6 +159,18 @@ void agent_inputs::download(std::uint32_t attachment, const file_store::chunk_si
   }
 }
 
+void agent_inputs::name_servers(run::interval& measured) const {
+  if (servers_.empty()) return;
+  const auto server_at = [this](const std::string& address) {
+    const auto known = servers_.find(address);
+    return known == servers_.end() ? address : known->second;
+  };
+  for (auto& [start, visit] : measured.visits) visit.server = server_at(visit.server);
+  for (const auto& [address, node] : std::exchange(measured.nodes, {})) {
+    if (!node.empty()) measured.nodes[server_at(address)].merge(node);
+  }
+}
+
 void agent_inputs::open_listeners() {
   relay_ = std::make_unique<relay>();
   faults::detours ways;
@@ -168,6 +180,10 @@ void agent_inputs::open_listeners() {
     std::filesystem::path folder;
     if (remote.address.is_unix_socket()) folder = store_.new_folder();
     ways[remote.address] = relay_->listen_for(remote, assignment_.keeps_ports(), folder);
+    config::host_port listener = ways[remote.address];
+    servers_[to_string(listener)] = to_string(remote.address);
+    listener.host = remote.address.host;  // as through_relay() spells it for TLS
+    servers_.try_emplace(to_string(listener), to_string(remote.address));
   }
   for (auto& [number, target] : inputs_.targets) target = through_relay(target, ways);
   for (auto& [name, value] : inputs_.options) {

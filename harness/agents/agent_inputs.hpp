@@ -18,6 +18,7 @@
 #include "harness/agents/credential_copies.hpp"
 #include "harness/agents/file_store.hpp"
 #include "harness/agents/relay.hpp"
+#include "harness/measure/recorder.hpp"
 
 namespace lockmark::agents {
 
@@ -45,6 +46,9 @@ class agent_inputs {
   const local_inputs* result() const;
   // Why the relay can no longer be trusted. Empty if it can. REQUIRES: result() was not null.
   std::string trouble() const;
+  // Replaces the addresses of the relay's listeners by those of the servers behind them.
+  // REQUIRES: result() was not null.
+  void name_servers(run::interval& measured) const;
 
  private:
   void work();
@@ -61,9 +65,10 @@ class agent_inputs {
   std::shared_ptr<grpc::Channel> channel_;
   std::optional<credential_copies> credentials_;
   std::unique_ptr<relay> relay_;
+  std::map<std::string, std::string> servers_;  // by the address of their listener
   local_inputs inputs_;
   std::exception_ptr failure_;
-  std::atomic<bool> done_{false};  // publishes the three members above
+  std::atomic<bool> done_{false};  // publishes the four members above
   std::atomic<bool> broken_{false};
 
   std::mutex mutex_;

@@ -359,6 +359,7 @@ void agent_run::report_on(std::size_t member, run::standing standing, wire::Part
   }
   for (auto& whole : m.recorder().take()) {
     if (local_) local_->add(std::exchange(whole->unchecked, {}));
+    inputs_->name_servers(*whole);
     to.add_intervals(run::encode(*whole));
     m.recorder().give_back(std::move(whole));
   }

@@ -4,7 +4,7 @@ lockmark_library(lm_report OPTIMIZE Og
     rows/cause.cpp rows/caveats.cpp rows/cross_check.cpp rows/figures.cpp rows/names.cpp
     rows/operations.cpp rows/ranking.cpp rows/read.cpp rows/row.cpp
     run/hold_timeline.cpp run/load_text.cpp run/run_brief.cpp run/run_screen.cpp run/run_text.cpp
-    run/server_cpu_text.cpp run/wait_text.cpp run/what_if_text.cpp
+    run/node_text.cpp run/server_cpu_text.cpp run/wait_text.cpp run/what_if_text.cpp
     sheet/cell_pictures.cpp sheet/chart.cpp sheet/label_layout.cpp sheet/sheet_html.cpp
     sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp sheet/terminal_table.cpp
     sheet/timeline_picture.cpp

@@ -207,6 +207,46 @@ TEST(wait_profile, keeps_the_ranking_of_a_key_that_is_forgotten) {
   EXPECT_THAT(p.result().keys, ElementsAre(Field(&key_wait::wait_ns, 995)));
 }
 
+void die(profiler& p, event e) {
+  p.died(e);
+  feed(p, e, 0);
+  p.release_ended(e);
+}
+
+TEST(wait_profile, counts_dead_waiters_until_a_later_client_gets_the_key) {
+  profiler p({.keys = 1, .clients = 3});
+  p.window_began();
+  feed(p, {0, 0, 0, 0, event_kind::began});
+  feed(p, {0, 0, 0, 1, event_kind::began});
+  die(p, {10, 0, 0, 1, event_kind::ended});
+  feed(p, {10, 0, 0, 0, event_kind::granted});  // it was ahead of the dead one
+  feed(p, {20, 0, 0, 2, event_kind::began});
+  feed(p, {100, 0, 0, 0, event_kind::released});
+  feed(p, {110, 0, 0, 0, event_kind::answered});
+  feed(p, {1110, 0, 0, 2, event_kind::granted});
+  feed(p, {1200, 0, 0, 2, event_kind::released});
+  feed(p, {1210, 0, 0, 2, event_kind::began});
+  feed(p, {5000, 0, 0, 2, event_kind::granted});
+  EXPECT_EQ(p.result().dead_waiters.ns, 1000);
+  EXPECT_EQ(p.result().dead_holders.ns, 0);
+}
+
+TEST(wait_profile, counts_a_dead_permit_until_the_live_holders_fill_the_semaphore) {
+  profiler p({.keys = 1, .clients = 3, .holders = 2});
+  p.window_began();
+  feed(p, {0, 0, 0, 0, event_kind::began});
+  feed(p, {0, 0, 0, 0, event_kind::granted});
+  die(p, {10, 0, 0, 0, event_kind::released});
+  feed(p, {20, 0, 0, 1, event_kind::began});
+  feed(p, {50, 0, 0, 1, event_kind::granted});  // a permit was free
+  feed(p, {100, 0, 0, 2, event_kind::began});
+  feed(p, {600, 0, 0, 2, event_kind::granted});
+  feed(p, {700, 0, 0, 2, event_kind::released});
+  feed(p, {710, 0, 0, 2, event_kind::began});
+  feed(p, {5000, 0, 0, 2, event_kind::granted});
+  EXPECT_EQ(p.result().dead_holders.ns, 500);
+}
+
 TEST(wait_profile, lists_clients_whose_calls_never_returned_as_waiters) {
   constexpr auto in_doubt = static_cast<std::uint64_t>(check::answer::in_doubt);
   profiler p({.keys = 8, .clients = 3});

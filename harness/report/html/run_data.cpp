@@ -8,6 +8,7 @@
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/run/load_text.hpp"
 #include "harness/report/run/run_text.hpp"
+#include "harness/report/run/node_text.hpp"
 #include "harness/report/run/server_cpu_text.hpp"
 #include "harness/report/run/wait_text.hpp"
 #include "harness/report/run/what_if_text.hpp"
@@ -237,6 +238,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   data["figure_reasons"] = texts_of(of_figures);
   data.update(load_data(s.run));
   data.update(wait_data(s.run));
+  data["node_text"] = node_text(s.run);
   data["server_cpu_text"] = server_cpu_text(s.run);
   data["server_cpu_method"] = server_cpu_method(s.run);
   data["experiment"] = what_if_data(s.run);

@@ -13,6 +13,7 @@
 #include "harness/report/rows/cause.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/run/load_text.hpp"
+#include "harness/report/run/node_text.hpp"
 #include "harness/report/run/server_cpu_text.hpp"
 #include "harness/report/run/wait_text.hpp"
 #include "harness/report/run/what_if_text.hpp"
@@ -247,6 +248,7 @@ json data_of(const recorded_run& run, const row& r) {
   data["bound_from"] = r.affected.from_quantile;
   data.update(load_data(run));
   data.update(wait_data(run));
+  data["node_text"] = node_text(run);
   data["server_cpu_text"] = server_cpu_text(run);
   data["server_cpu_method"] = server_cpu_method(run);
   return data;
