@@ -67,6 +67,9 @@ class Commands(unittest.TestCase):
     def test_a_planted_cause_is_named_and_its_advice_helps(self):
         self.play("cause", range(80))
 
+    def test_a_dead_process_a_stop_or_a_bad_node_comes_before_its_effects(self):
+        self.play("root_cause", range(56))
+
     def test_rare_explanations(self):
         """A full key beside a full pool, a stall beside a busy key, and clients that queue."""
         self.play("explain", [10551, 12668, 13688, 13796, 14037, 16245, 16544, 16730, 16800, 17017, 17838,

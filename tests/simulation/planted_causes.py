@@ -116,6 +116,81 @@ CAUSES = [hot_key, late_retry, few_clients, burst, thinking, slow_network, slow_
           rate_limit, throttle, short_stalls, two_causes, slow_tail]
 
 
+def with_a_kill(job, victim):
+    return {**job, "participants": 2, "lease": "3s", "wait": "20s", "stop": {"duration": "16s"},
+            "faults": [{"do": "kill", "who": victim, "at": "1s"}]}
+
+
+# These return a job, and a pattern for the first cause. The other causes would be its effects.
+def dead_waiters(draw, lock):
+    lock["order"] = "fifo"
+    job = {"load": closed(draw.choice([3, 4]), instances=2), "keys": "one", "hold": "50ms"}
+    return with_a_kill(job, draw.choice(["holder", "participant 1"])), "^a dead process: its waiters"
+
+
+def dead_permits(draw, lock):
+    """The survivors keep getting the other permits, so there is no gap between grants."""
+    lock.update(order=draw.choice(["poll", "random"]), permits=5)
+    job = {"load": closed(4, instances=2), "keys": "one", "hold": "50ms", "retry": "fixed(2ms)",
+           "options": {"permits": 5}}
+    return {**with_a_kill(job, "holder"), "lease": "30s"}, "^a dead process: it kept"
+
+
+def dead_reader(draw, lock):
+    lock.update(order="random", readers=draw.choice(["first", "fair"]))
+    job = {"load": closed(1, instances=2, think="exponential(20ms)"), "keys": "one", "hold": "100ms",
+           "read_share": 0.9}
+    return {**with_a_kill(job, "holder"), "lease": "8s"}, "^a dead process: it kept"
+
+
+def busy_load(draw):
+    return draw.choice([
+        {"load": {"instances": 3, "loop": "poisson", "rate": "200/s"}, "keys": "zipf(1000, 0.99)",
+         "hold": "5ms", "wait": "1s"},
+        {"load": closed(8, instances=3, loop="open", rate="100/s"), "keys": MANY_KEYS, "hold": "5ms"},
+        {"load": closed(2, instances=3), "keys": MANY_KEYS, "hold": "2ms"}])
+
+
+def stopped_lockmark(draw, lock):
+    lock["stopped"] = [[1, draw.choice([4, 13])]]
+    return busy_load(draw), "^lockmark itself"
+
+
+def stalled_by_fault(draw, _):
+    fault = {"do": draw.choice(["stall", "pause"]), "who": "servers", "at": "1s", "for": "3s"}
+    return {**busy_load(draw), "faults": [fault], "command_timeout": "10s"}, "the injected fault at 1"
+
+
+def bad_node(draw, lock):
+    routes_keys = draw.random() < 0.7
+    troubles = [{"delay": 0.0125}, {"down": True}] + [{"start": 2, "end": 5}] * routes_keys
+    node = draw.randrange(3)
+    lock.update(nodes=3, routes_keys=routes_keys, bad_node={"node": node, **draw.choice(troubles)})
+    if routes_keys:  # only requests that never wait for a key are reported
+        lock["order"] = "poll"
+    job = {**busy_load(draw), "keys": MANY_KEYS, "wait": "1s", "command_timeout": "10s"}
+    return job, f"one server.*node{node}"
+
+
+ROOT_CAUSES = [dead_waiters, dead_permits, dead_reader, stopped_lockmark, stalled_by_fault, bad_node,
+               bad_node]
+EFFECTS = "--clients|too few clients|[Tt]he server stalled|unknown|starved"
+
+
+def play_root_cause(draw, seed, play):
+    lock = {**draw_lock(draw), "rtt": 0.0004, "service": 0.00002}
+    job, pattern = ROOT_CAUSES[seed % len(ROOT_CAUSES)](draw, lock)
+    case = run_case(seed, job, lock, draw.choice([{}, draw_mild_host(draw), {"starved": True}]))
+    case.stalls = lock.pop("stopped", [])
+    run = play(case).saved("run.json")
+    if not re.search(pattern, run["verdict"]["bottleneck"]["text"]):
+        return [f"cause: expected {pattern} first, got {named_causes(run)}"], []
+    said = f"{named_causes(run)} | {run['conclusion']['headline']}"
+    if re.search(EFFECTS, re.sub("it is unknown whether", "", said)):
+        return [f"cause: an effect is named in {said}"], []
+    return [], []
+
+
 def named_causes(run):
     found = run["verdict"]["bottleneck"]
     return " | ".join(cause["text"] for cause in (found, found["second"], found["tail"]) if cause)

@@ -7,7 +7,8 @@ Besides the settings in generator.py, a model lock may have:
   binds_connections  a pooled connection stays with its client from the acquire to the release
   session_timeout    no leases; a dead client's locks are freed after this time
   nodes              members that share the instances; the `bad_node` adds a `delay` to each
-                     message, or stalls from `start` to `end`
+                     message, stalls from `start` to `end`, or is `down`
+  routes_keys        the nodes share the keys instead, as shards do
 """
 from __future__ import annotations
 
