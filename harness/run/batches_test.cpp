@@ -185,6 +185,22 @@ TEST(batches, keep_the_load_for_a_grant_that_comes_after_the_window) {
   EXPECT_GT(r.found.certain_violations, 0U);
 }
 
+// Five clients are waiting when the window ends, and the last of them needs 4 s more.
+TEST(batches, end_their_cooldown_at_an_interrupt) {
+  const std::vector<std::string> job{"keys=one", "hold=1s", "wait=1m", "stop.duration=1500ms"};
+  std::atomic<int> interrupts{0};
+  const result cut = run_adapter(job, {}, [&interrupts](setup& s) {
+    s.interrupts = &interrupts;
+    s.on_progress = [&interrupts](const progress& p) {
+      if (p.now == phase::draining) interrupts = 1;
+    };
+  });
+  EXPECT_EQ(cut.how, ending::interrupted);
+  EXPECT_EQ(cut.grants_in_all, cut.attempts());
+  const result whole = run_adapter(job);
+  EXPECT_GT(whole.grants_in_all, whole.attempts());
+}
+
 // The run lasts 4 s. A call that returns soon after it is only late.
 TEST(batches, are_invalid_if_one_client_hangs_to_the_end) {
   const std::vector<std::string> job{"keys=own", "wait=100ms", "command_timeout=100ms"};

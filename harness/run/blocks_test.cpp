@@ -100,5 +100,16 @@ TEST(run_cooldown, keeps_the_load_until_the_measured_attempts_have_finished) {
   }
 }
 
+// The key serves 200/s, so the last measured attempt waits for half a second.
+TEST(run_cooldown, keeps_the_rate_of_the_last_stage) {
+  const result r = run_blocks("memory/lock",
+                              {"load.loop=open", "load.rate=300/s", "load.clients=200", "warmup=0s",
+                               "load.stages.1.duration=1s", "load.stages.1.target=300/s"},
+                              1)
+                       .last;
+  EXPECT_EQ(r.attempts(), 300U);
+  EXPECT_GT(r.grants_in_all, 400U);
+}
+
 }  // namespace
 }  // namespace lockmark::run

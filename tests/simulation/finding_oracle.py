@@ -151,7 +151,7 @@ def expected_findings(record):
     refused_stuck = blocks_for_good and any(
         r.was_wronged and r.ending in ("busy", "deadline")
         and not record.holds_of[r.key].during(r.end - 0.2, math.inf) for r in record.requests)
-    last_tries = {(r.client, r.end) for r in record.requests}
+    last_tries = {(r.client, r.end) for r in record.requests if r.start < record.window}
     many = not is_recovery and sum((c.client, c.returned) in last_tries for c in plain_errors) > max(
         record.clients, 0.08 * record.attempts_due)
     return {

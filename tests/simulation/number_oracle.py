@@ -61,7 +61,8 @@ def check_counts(record, run):
 
 def steady_success_rate(record, wait):
     """Of the attempts that began a timeout before the window's end, and so met the full load."""
-    return statistics.mean(a.granted for a in record.attempts if 0 <= a.start < record.window - wait)
+    last = record.window - wait
+    return statistics.mean(a.granted for a in record.attempts if 0 <= a.start < last)
 
 
 def check_calls(record, run):

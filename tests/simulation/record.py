@@ -111,21 +111,23 @@ class Record:
         retry = case.job.get("retry", "20ms") if polls else ""
         self.pause = max(map(int, re.findall(r"(\d+)ms", retry)), default=0) / 1000
         load = case.job.get("load", {})
-        self.cooldown_from = self._cooldown_from("loop" in load)
+        self.cooldown_from = self._cooldown_from(load)
         # Also those of the warm-up.
         self.before_cooldown = [a for a in self.attempts if a.start < self.cooldown_from[a.client]]
         # An open loop may have had more arrivals than it could start. This is an upper bound.
         has_backlog = "loop" in load and self.before_cooldown[-1].start > self.window + 0.001
         self.attempts_due = 100 * self.window if has_backlog else len(self.before_cooldown)
 
-    def _cooldown_from(self, is_open):
+    def _cooldown_from(self, load):
         """By client, the start of its first attempt that was certainly due after the window."""
         pauses = self.stalls + [(f.start, f.end) for f in self.faults if f.action == "pause"]
-        delayed_until = max((end for start, end in union(pauses) if start <= self.window), default=0)
-        free_at = {(c.client, c.returned) for c in self.calls} if is_open else set()
+        delayed_until = max((b for a, b in union(pauses) if a <= self.window), default=0)
+        # An open loop's client goes straight on to the backlog, or to the rest of its session.
+        gaps = [0, int(load.get("think", "0ms")[:-2]) / 1000] if "loop" in load else []
+        busy = {(c.client, round(c.returned + gap, 9)) for c in self.calls for gap in gaps}
         first = [math.inf] * self.clients
         for a in self.attempts:
-            was_queued = (a.client, a.start) in free_at
+            was_queued = (a.client, a.start) in busy
             if a.start > max(self.window, delayed_until) + 1e-6 and not was_queued:
                 first[a.client] = min(first[a.client], a.start)
         return first

@@ -1,5 +1,6 @@
 """The load outlasts the measured attempts, and a grant is checked however late it is."""
 import json
+import shutil
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -9,7 +10,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "environments"))
 from support import ROOT, Case, Servers, main  # noqa: E402
 
-CLIENT = ["--client", HERE / "late_lock.py"]
+CLIENT = ["--client", "late_lock.py"]
 ON_AGENTS = [ROOT / "tests/agents/isolated_agents", "2"]
 # Each holder takes the key again at once. If the load stopped, every waiter would get its turn.
 UNFAIR = """
@@ -40,6 +41,7 @@ class RedisCase(Case):
 
     def runs(self, job, cases, launcher=()):
         """Yields the exit status and the run.json of each list of arguments."""
+        shutil.copy(HERE / "late_lock.py", self.path)
         (self.path / "job.yaml").write_text(job + "warmup: 0s\nfloor: 0s\nprobe: false\n")
 
         def run(arguments):

@@ -58,6 +58,16 @@ TEST(step_meter, counts_the_backlog_of_an_overloaded_step_as_failed) {
   EXPECT_EQ(r.objectives[0].late.attempts, 2000);
 }
 
+TEST(step_meter, keeps_the_load_until_its_attempts_are_decided_or_must_have_timed_out) {
+  constexpr std::int64_t ms = 1'000'000;
+  step_meter meter({.rate_per_s = 500, .length_s = 4}, 0, {p99_within_20_ms}, 1000 * ms);
+  EXPECT_TRUE(meter.needs_load(3000 * ms, 3000 * ms));
+  EXPECT_TRUE(meter.needs_load(4000 * ms, 3700 * ms));
+  EXPECT_TRUE(meter.needs_load(4900 * ms, 3999 * ms));
+  EXPECT_FALSE(meter.needs_load(4900 * ms, 4000 * ms));
+  EXPECT_FALSE(meter.needs_load(5000 * ms, 3999 * ms));
+}
+
 TEST(step_meter, does_not_mistake_a_stall_or_a_slow_network_for_overload) {
   EXPECT_FALSE(measured_step([](double at_s) { return at_s > 3.7 ? 300 : 1; }).overloaded);
   EXPECT_FALSE(measured_step([](double) { return 400; }).overloaded);
