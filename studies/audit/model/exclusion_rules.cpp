@@ -30,13 +30,18 @@ bool has_lapsed(const evidence& e, const hold& held, time_point at) {
 
 // Whether the lock was still taken after the call, which then cannot have deleted it.
 bool stayed_taken(const evidence& e, const call_record& suspect, const hold& later) {
+  // A call whose process was killed never returns, but it sends nothing afterwards.
+  const fault_record* const fault = fault_during(e.h, suspect);
+  const time_point ended = fault != nullptr && fault->what == disruption::exit
+                               ? std::min(suspect.ended, fault->began + lease_margin(e.lock))
+                               : suspect.ended;
   const bool has_polled =
       std::ranges::count_if(requests_of(e.h, *later.grant), [&](const request_record* r) {
-        return r->at > later_by(suspect.ended, lease_margin(e.lock)) &&
+        return r->at > later_by(ended, lease_margin(e.lock)) &&
                r->at < later.since() - std::chrono::seconds{1};
       }) > 1;
   return has_polled || std::ranges::any_of(e.h.calls, [&](const call_record& c) {
-           return c.key == suspect.key && c.was_kept_out() && c.began > suspect.ended &&
+           return c.key == suspect.key && c.was_kept_out() && c.began > ended &&
                   c.ended < later.since();
          });
 }

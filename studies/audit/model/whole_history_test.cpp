@@ -33,6 +33,25 @@ TEST(model_crashes, are_findings_unless_the_lock_may_be_lost) {
   }
 }
 
+TEST(model_crashes, of_a_waiter_need_no_fault) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.acquire(1, 10, story::forever, reply::none).has_crashed = true;
+  EXPECT_EQ(s.verdict(), "recovery: a waiter ends its process without any fault");
+}
+
+TEST(model_blame, spares_a_killed_waiter_if_the_lock_stayed_taken) {
+  for (const bool stays_taken : {true, false}) {
+    story s(short_lease);
+    s.acquire(0, 0, 1);
+    s.acquire(1, 2, story::forever, reply::none);
+    s.fault(1, disruption::exit, 10, story::forever);
+    if (stays_taken) s.acquire(2, 400, 700, reply::timed_out);
+    s.acquire(2, 1200, 1201);
+    EXPECT_THAT(s.verdict(), StartsWith(stays_taken ? "exclusion: the lock is freed" : "harm: "));
+  }
+}
+
 story one_refusal_after_a_release() {
   story s(lasting_lease);
   s.acquire(0, 0, 1);
