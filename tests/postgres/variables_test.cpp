@@ -47,7 +47,8 @@ TEST_F(postgres_variables, they_configure_tls) {
   const auto server = local::cluster::start("postgres-tls");  // accepts only TLS
   const std::string target = server.target().substr(0, server.target().find('?'));
   const std::string authority = server.directory() + "/postgres/ca.pem";
-  EXPECT_THAT(run_with({}, target).err, HasSubstr("pg_hba.conf"));
+  expect_success(run_with({}, target));
+  EXPECT_THAT(run_with({"PGSSLMODE=disable"}, target).err, HasSubstr("pg_hba.conf"));
   EXPECT_THAT(run_with({"PGSSLMODE=verify-full"}, target).err, HasSubstr("certificate"));
   expect_success(run_with({"PGSSLMODE=verify-full", "PGSSLROOTCERT=" + authority}, target));
   expect_success(run_with({"PGCHANNELBINDING=require"}, target));

@@ -117,7 +117,9 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case 1698:
       // MariaDB reports a missing TLS connection like a wrong password.
       return told(fmt::format("the server refused the login of user '{}'", where.user)) +
-             (where.tls.on ? "" : "; if it requires TLS (require_secure_transport), add ?tls=yes");
+             (where.tls.on || where.tls.preferred
+                  ? ""
+                  : "; if it requires TLS (require_secure_transport), add ?tls=yes");
     case 1184: return told("the server ended the session, probably because init_connect failed");
     case 1820:
     case 1862:

@@ -124,8 +124,9 @@ TEST(tls, verifies_unless_told_not_to) {
 
 // A server that requires TLS refuses logins without it; older MariaDB gives no reason.
 TEST(tls, is_wanted_by_the_server) {
-  EXPECT_THAT(talk(without_query()), AnyOf(HasSubstr("refused the login"),
-                                           HasSubstr("the server requires TLS: add ?tls=yes")));
+  EXPECT_THAT(
+      talk(without_query() + "?sslmode=disable"),
+      AnyOf(HasSubstr("refused the login"), HasSubstr("the server requires TLS: add ?tls=yes")));
 }
 
 task<void> cycle(loop& l, driver& d) {

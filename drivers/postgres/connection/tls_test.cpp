@@ -94,7 +94,8 @@ TEST(tls, verifies_unless_told_not_to) {
 
 // A server that requires TLS refuses logins without it, and says where to look.
 TEST(tls, is_wanted_by_the_server) {
-  EXPECT_THAT(talk(without_query()), AllOf(HasSubstr("refused the login"), HasSubstr("sslmode")));
+  EXPECT_THAT(talk(without_query() + "?sslmode=disable"),
+              AllOf(HasSubstr("refused the login"), HasSubstr("sslmode")));
 }
 
 task<void> prepare(loop& l, driver& d) {

@@ -28,7 +28,8 @@ lockmark.run({
   async connect(setup) {
     const { host, port, user, password, path: database } = setup;
     pool = new pg.Pool({
-      host, port, user, password, database, ssl: setup.tls && { rejectUnauthorized: setup.tlsVerify },
+      host, port, user, password, database,
+      ssl: setup.tls && { rejectUnauthorized: setup.tlsVerify },
       max: Infinity, connectionTimeoutMillis: 2000, query_timeout: 2000,
     });
     // Without these listeners, a lost connection would end the process.
