@@ -386,7 +386,7 @@ std::string link::sentence(const std::string& deed) const {
 }
 
 std::string link::without_secrets(std::string_view text) const {
-  return without_logins(lockmark::without_secrets(text, secrets_));
+  return without_home(without_logins(lockmark::without_secrets(text, secrets_)));
 }
 
 task<void> link::end() {

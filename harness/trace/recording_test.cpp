@@ -61,6 +61,7 @@ TEST(trace_recording, describes_what_it_understood) {
             "  rows    4 requests over 150 ms; none skipped\n"
             "  time    ts (Unix time in ms)\n"
             "  key     lock; 2 distinct keys\n"
+            "  hottest #1 a, #2 b\n"
             "  hold    hold_ms in ms; median 30 ms\n"
             "  warning the job's hold time is used for 1 row without a hold time\n");
   EXPECT_THAT(description_of("time,key\n0,a\n"),

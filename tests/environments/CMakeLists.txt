@@ -1,5 +1,6 @@
 # Each script's class Quick is in `./check --servers`, and its class Extended in `--extended`.
-set(with_included_clients effective_settings_test oracle_mysql_test passwords_test)
+set(with_included_clients agents_secrets_test effective_settings_test oracle_mysql_test
+  passwords_test)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 foreach(script IN LISTS scripts)
   cmake_path(GET script STEM name)

@@ -32,6 +32,53 @@ class Lock(lockmark.Adapter):
 
 lockmark.run(Lock())
 """
+# Both write the path of their settings to the file `loaded`.
+ADAPTER_WITH_SETTINGS = """\
+import os
+
+import lockmark
+import settings
+
+
+class Lock(lockmark.Adapter):
+    def connect(self, setup):
+        if "LOADED" in os.environ:
+            with open(os.environ["LOADED"], "w") as loaded:
+                loaded.write(settings.__file__)
+
+    def acquire(self, call):
+        return call.key
+
+    def release(self, handle, call):
+        return True
+
+
+lockmark.run(Lock())
+"""
+JAVA_ADAPTER = """\
+import java.nio.file.*;
+import lockmark.*;
+
+public class Lock extends Adapter<String> {
+  public void connect(Setup setup) throws Exception {
+    String settings = Shop.class.getResource("/application.properties").getPath();
+    String loaded = System.getenv("LOADED");
+    if (loaded != null) Files.writeString(Path.of(loaded), settings);
+  }
+
+  public String acquire(Call call) { return call.name; }
+
+  public Boolean release(String handle, Call call) { return true; }
+
+  public static void main(String[] args) { new Lock().run(); }
+}
+"""
+POM = """\
+<project><modelVersion>4.0.0</modelVersion>
+<groupId>com.example</groupId><artifactId>shop</artifactId><version>1.0</version>
+<properties><maven.compiler.source>17</maven.compiler.source>
+<maven.compiler.target>17</maven.compiler.target></properties></project>
+"""
 
 
 def text_of(files):
@@ -42,7 +89,7 @@ def text_of(files):
     return "\n".join(texts)
 
 
-class Quick(Case):
+class AgentCase(Case):
     @classmethod
     def setUpClass(cls):
         cls.postgres = cls.enterClassContext(Servers("postgres-tls"))
@@ -51,19 +98,20 @@ class Quick(Case):
 
     def setUp(self):
         super().setUp()
-        self.disk = self.path / "disk"  # everything that the coordinator and the agent write
+        self.disk = self.path / "disk"  # the results, and everything that the agent writes
         self.disk.mkdir()
 
-    def start_load(self, *options):
+    def start_load(self, *options, launcher=()):
         """Returns the coordinator and its agent once the load is running."""
         (self.path / "endless.yaml").write_text(ENDLESS_JOB)
         folders = {"TMPDIR": str(self.disk), "LOCKMARK_CACHE": str(self.disk / "cache")}
         coordinator = self.start("run", "endless.yaml", "--agents", "1", "--invitation", "current",
                                  "--out", self.disk / "runs", "--set", "keys=own", *options,
-                                 "--set", "give_up_after=60s", env=folders)
+                                 "--set", "give_up_after=60s",
+                                 env=folders | {"LOCKMARK_CACHE": str(self.path / ".cache")})
         address = next(filter(None, (re.search(r"--join (\S+)", s) for s in coordinator.stderr)))[1]
         agent = self.start("agent", "--join", address, "--invitation", "current",
-                           "--keep", self.disk / "parts", env=folders)
+                           "--keep", self.disk / "parts", env=folders, launcher=launcher)
         wait_for(lambda: (self.path / "running").exists() or coordinator.poll() is not None, "load")
         if coordinator.poll() is not None:
             self.fail(self.finish(coordinator).text)
@@ -92,6 +140,19 @@ class Quick(Case):
         for secret in (*secrets, token):
             self.assertFalse(secret in before + stored(), secret)
 
+    def check_sent_project(self, adapter, secret):
+        """In its own mount namespace, the agent gets a copy as on another machine."""
+        running = self.start_load("--on", self.postgres.url, "--client", adapter,
+                                  "--set", "probe=false",
+                                  launcher=["env", f"LOADED={self.path / 'loaded'}", "unshare",
+                                            "--map-root-user", "--mount"])
+        copy = Path((self.path / "loaded").read_text())
+        self.assertIn(secret, copy.read_text())
+        self.kill_and_check_disk(*running, secret)
+        wait_for(lambda: not copy.exists(), "the removal of the copy")
+
+
+class Quick(AgentCase):
     def write_passfile(self):
         port = self.postgres.port
         host = urlsplit(self.url).hostname
@@ -136,6 +197,22 @@ class Quick(Case):
                                   "adapter.py", "--set", "options.config=client.yaml",
                                   "--set", "probe=false")
         self.kill_and_check_disk(*running, self.password, "in-the-config")
+
+    def test_the_files_of_an_adapter(self):
+        (self.path / "settings.py").write_text("PASSWORD = 'in-the-settings'")
+        (self.path / "adapter.py").write_text(ADAPTER_WITH_SETTINGS)
+        self.check_sent_project("adapter.py", "in-the-settings")
+
+
+class Extended(AgentCase):
+    def test_the_resources_of_a_maven_project(self):
+        (resources := self.path / "app" / "src/main/resources").mkdir(parents=True)
+        (resources / "application.properties").write_text("password=in-the-properties")
+        (self.path / "app" / "src/main/java").mkdir()
+        (self.path / "app" / "src/main/java/Shop.java").write_text("public class Shop {}")
+        (self.path / "app" / "pom.xml").write_text(POM)
+        (self.path / "app" / "Lock.java").write_text(JAVA_ADAPTER)
+        self.check_sent_project("app/Lock.java", "in-the-properties")
 
 
 if __name__ == "__main__":

@@ -212,7 +212,7 @@ class Batches(unittest.TestCase):
     def test_password_inside_an_option_is_hidden(self):
         fail = "self.grants += 1; self.grants == 9 and int(self.setup.options['db'])"
         run = self.run_lock("one_client", "--set", "options.db=host=x password=Zq77f", acquire=fail)
-        self.assertIn("password=***", run["verdict"]["errors"]["texts"][0]["text"])
+        self.assertIn("'***'", run["verdict"]["errors"]["texts"][0]["text"])
         self.assertNotIn("Zq77f", json.dumps(run) + self.errors)
 
     def test_gate_shows_the_line_of_an_exception(self):
