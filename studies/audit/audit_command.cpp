@@ -274,7 +274,9 @@ int run_audit(const context& c, const audit_options& g) {
                         save(folder / "audit.html", report::render(page, "html")) &&
                         ledger.save(page.obligations);
   if (!is_saved) {
-    page.obligations.add(verdicts::ledger_of_error("the report could not be saved"));
+    const std::string problem = "the report could not be saved in " + printable(folder.string());
+    print_message("lockmark: " + problem);
+    page.obligations.add(verdicts::ledger_of_error(problem));
     ledger.save(page.obligations);
   }
   if (junit) junit.write(junit_text(page, g.saved));

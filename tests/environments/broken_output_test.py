@@ -56,7 +56,7 @@ class Quick(Case):
                 self.assertEqual(keys().strip(), b"")
 
     def test_every_command_ends_with_its_own_status_without_a_reader(self):
-        for command, saved in (((*RUN, *SHORT, "--set", "load.participants=2"), "*/run.json"),
+        for command, saved in (((*RUN, *SHORT, "--set", "participants=2"), "*/run.json"),
                                ((*TABLE, *SHORT), "table_verdict.json"),
                                (GATE, "*/gate_verdict.json"), (AUDIT, "*/audit_verdict.json")):
             reader, writer = os.pipe()
