@@ -11,6 +11,7 @@
 
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/sources/adapter_dependencies.hpp"
+#include "drivers/postgres/connection/login_parameters.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/async/scope.hpp"
