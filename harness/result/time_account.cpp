@@ -132,7 +132,7 @@ class accountant {
       for (const double length_ns : frozen.lengths_ns) squares += length_ns * length_ns;
       const double arrivals_per_ns = r_.self.offered_per_s / 1e9 / std::max(1U, r_.workers);
       ns += arrivals_per_ns * squares / 2;
-    } else {
+    } else if (frozen.share >= negligible_share) {
       ns = std::max(ns, frozen.share * window_ns * r_.job.active_clients());
     }
     book(stop_of(r_), ns);
