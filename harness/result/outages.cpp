@@ -44,6 +44,20 @@ bool covers_gap(const result& r, std::int64_t from_ns, std::int64_t until_ns) {
                  found.longest_gap_ns);
 }
 
+// If dead waiters are next in the queue, no grant shows when a dead holder's lease ended. The time
+// after one lease belongs to them.
+void end_with_lease(const result& r, waits::wait_behind_dead& holders,
+                    waits::wait_behind_dead& waiters) {
+  const std::int64_t expired_ns = holders.from_ns + r.job.lease.count();
+  if (!r.lock_has.has(feature::lease) || r.faults.size() > 1 || waiters.until_ns == 0 ||
+      holders.until_ns <= expired_ns + check::least_unserved_ns)
+    return;
+  const double later_ns = holders.ns * static_cast<double>(holders.until_ns - expired_ns) /
+                          static_cast<double>(holders.until_ns - holders.from_ns);
+  waiters = {waiters.ns + later_ns, expired_ns, std::max(waiters.until_ns, holders.until_ns)};
+  holders = {holders.ns - later_ns, holders.from_ns, expired_ns};
+}
+
 // `has_failed`: calls failed, or the server was lost.
 message describe_outage(const result& r, bool has_failed) {
   const findings& found = r.found;
@@ -126,8 +140,9 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
   const double usual_gap_ns = grants == 0 ? 0 : (awake_ns - gap_ns) / grants;
   const stats::histogram& holds = r.totals[series::hold];
   const double hold_ns = holds.empty() || stall_ns < check::least_unserved_ns ? 0 : holds.mean_ns();
-  const bool was_wanted =
-      n.not_granted() > 0 || is_most(r.totals[series::service].max_ns(), stall_ns);
+  const bool was_wanted = n.not_granted() > 0 ||
+                          is_most(r.totals[series::service].max_ns(), stall_ns) ||
+                          is_most(r.totals[series::release].max_ns(), stall_ns);
   if (!was_wanted || is_most(usual_gap_ns, stall_ns) ||
       stall_ns < gaps_per_outage * (usual_gap_ns - hold_ns))
     return std::nullopt;
@@ -152,8 +167,11 @@ std::vector<dead_process_cause> find_dead_processes(const result& r, const wait_
     all.push_back({{cause_kind::outage, text, resource::outage, waits.of_all_keys(wait.ns)},
                    covers_gap(r, wait.from_ns, wait.until_ns)});
   };
-  add(r.found.waits.dead_holders, "bottleneck_dead_holders");
-  if (may_have_queue) add(r.found.waits.dead_waiters, "bottleneck_dead_waiters");
+  waits::wait_behind_dead holders = r.found.waits.dead_holders;
+  waits::wait_behind_dead waiters = r.found.waits.dead_waiters;
+  if (may_have_queue) end_with_lease(r, holders, waiters);
+  add(holders, "bottleneck_dead_holders");
+  if (may_have_queue) add(waiters, "bottleneck_dead_waiters");
   std::ranges::sort(all, std::greater{}, [](const dead_process_cause& d) { return d.why.ns; });
   return all;
 }

@@ -174,6 +174,7 @@ void profiler::died(const event& e) {
     dead_claims_[k.claims - 1].holder_died(c.is_reader);
   } else {
     dead_claims_[k.claims - 1].waiter_died(e.at_ns);
+    profile_.dead_waiters.until_ns = e.at_ns;
   }
 }
 

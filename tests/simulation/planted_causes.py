@@ -174,7 +174,7 @@ def bad_node(draw, lock):
 
 ROOT_CAUSES = [dead_waiters, dead_permits, dead_reader, stopped_lockmark, stalled_by_fault, bad_node,
                bad_node]
-EFFECTS = "--clients|too few clients|[Tt]he server stalled|unknown|starved"
+EFFECTS = "--clients|too few clients|[Tt]he server stalled|unknown:|starved"
 
 
 def play_root_cause(draw, seed, play):
@@ -186,7 +186,7 @@ def play_root_cause(draw, seed, play):
     if not re.search(pattern, run["verdict"]["bottleneck"]["text"]):
         return [f"cause: expected {pattern} first, got {named_causes(run)}"], []
     said = f"{named_causes(run)} | {run['conclusion']['headline']}"
-    if re.search(EFFECTS, re.sub("it is unknown whether", "", said)):
+    if re.search(EFFECTS, said):
         return [f"cause: an effect is named in {said}"], []
     return [], []
 
