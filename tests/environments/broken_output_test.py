@@ -56,7 +56,8 @@ class Quick(Case):
                 self.assertEqual(keys().strip(), b"")
 
     def test_every_command_ends_with_its_own_status_without_a_reader(self):
-        for command, saved in (((*RUN, *SHORT, "--set", "participants=2"), "*/run.json"),
+        run = ("run", "small.yaml", "--on", "local:redis", "--set", "participants=2", *SHORT)
+        for command, saved in ((run, "*/run.json"),
                                ((*TABLE, *SHORT), "table_verdict.json"),
                                (GATE, "*/gate_verdict.json"), (AUDIT, "*/audit_verdict.json")):
             reader, writer = os.pipe()
@@ -111,7 +112,8 @@ class Quick(Case):
                 (TABLE, "table-*", "table_runs.json"),
                 (TABLE, ".", "table.csv"),
                 (AUDIT, "*-audit", "audit_verdict.json"))):
-            process = self.start(*command, "--out", number)
+            length = () if command is AUDIT else ("--duration", "10m")
+            process = self.start(*command, *length, "--out", number)
             first = "audit_verdict.json" if command is AUDIT else "**/run.json"
             self.wait_for_file(f"{number}/{folder}/{first}")
             process.send_signal(signal.SIGSTOP)
@@ -119,6 +121,7 @@ class Quick(Case):
             part.unlink(missing_ok=True)
             part.mkdir()
             (part / "occupied").touch()
+            process.send_signal(signal.SIGINT)
             process.send_signal(signal.SIGCONT)
             done = self.finish(process)
             self.assertEqual(done.returncode, 2, f"{name}: {done.text}")
