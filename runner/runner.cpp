@@ -308,6 +308,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.probes = &probes_;
   request.on_client = [this](const client_code& code) { folder_.record_client(code); };
   request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
+    if (p.now == run::phase::warming_up) claim_folder();
     show(plan, p, is_paced);
   };
   executed done = execute_unless_silent(where, std::move(request));
@@ -414,8 +415,8 @@ void runner::fail(const planned_run& plan, const std::string& why, bool is_in_re
   failures.push_back({plan.row, plan.scenario, reason});
 }
 
-// --out shows an earlier result only until this command measures something, because this command
-// may be killed. If that fails here, the end of the command tries again and reports it.
+// --out shows an earlier result only until this command's load begins, because this command may be
+// killed. If that fails here, the end of the command tries again and reports it.
 void runner::claim_folder() {
   if (std::exchange(has_claimed_folder_, true)) return;
   ledger_.note_load();

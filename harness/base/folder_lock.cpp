@@ -1,10 +1,10 @@
 #include "harness/base/folder_lock.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 
 #include <cerrno>
-#include <thread>
 
 namespace lockmark {
 
@@ -14,7 +14,7 @@ folder_lock::folder_lock(const std::filesystem::path& folder, std::chrono::milli
   while (flock(folder_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     is_busy_ = patience.count() <= 0;
     if (is_busy_) return;
-    std::this_thread::sleep_for(step);
+    poll(nullptr, 0, static_cast<int>(step.count()));  // no simulated clock applies to the holder
     patience -= step;
   }
 }

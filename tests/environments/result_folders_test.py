@@ -132,6 +132,13 @@ class Quick(Case):
         self.assertEqual(refused.returncode, 2, refused.text)
         self.assertEqual(contents(self.path / "runs"), before)
 
+    def test_the_earlier_verdict_is_gone_before_the_warm_up_ends(self):
+        first = self.named_folder(self.call(*OTHER_TABLE))
+        self.start(*TABLE, "--set", "warmup=10m")
+        wait_for(lambda: not (self.path / "runs/table.json").exists(), "the new table")
+        self.assertEqual(self.read("runs/table_verdict.json")["grade"], "undecided")
+        self.assertTrue((first / "table.json").exists())
+
     def test_gates_that_start_together_share_only_their_history(self):
         gates = [self.start(*interface.GATE, "--candidate", "hold=4ms", "--history", "history")
                  for _ in range(2)]
