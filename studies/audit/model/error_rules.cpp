@@ -125,22 +125,30 @@ violation programming_error(const call_record& c) {
           .is_conclusive = true};
 }
 
+// A process may end a moment after the call that made it do so.
+bool has_just_waited(const evidence& e, const call_record& crashed) {
+  const call_record* last = nullptr;
+  for (const call_record& c : e.h.calls) {
+    if (c.process == crashed.process && c.what == operation::acquire && &c <= &crashed) last = &c;
+  }
+  return last != nullptr && std::ranges::any_of(e.holds, [last](const hold& held) {
+           return held.grant->key == last->key && held.grant->client != last->client &&
+                  held.since() < last->ended && held.given_up_at > last->began;
+         });
+}
+
 violation crash_of(const evidence& e, const call_record& c) {
   violation v{rule::recovery, "the client's process crashes after a fault", c.error, c.client,
               e.h.now};
-  if (fault_before_end(e.h, c) != nullptr) return v;
-  if (e.h.former_victims.contains(c.process)) {
+  const bool follows_fault = fault_before_end(e.h, c) != nullptr;
+  if (e.lock.crashes_without_fault || (!follows_fault && !e.h.former_victims.contains(c.process))) {
+    v.finding =
+        has_just_waited(e, c) ? "a waiter ends its process without any fault" : fault_free_crash;
+    v.clue = fault_free_crash;
+  } else if (!follows_fault) {
     v.detail.insert(
         0, "its fault was in an earlier case, so this case alone will not repeat the crash\n");
-    return v;
   }
-  const bool was_waiting =
-      c.what == operation::acquire && std::ranges::any_of(e.holds, [&c](const hold& held) {
-        return held.grant->key == c.key && held.grant->client != c.client &&
-               held.given_up_at > c.began;
-      });
-  v.finding = was_waiting ? "a waiter ends its process without any fault" : fault_free_crash;
-  v.clue = fault_free_crash;
   return v;
 }
 

@@ -58,6 +58,7 @@ lock_contract contract_of(const subject& s, pace p) {
           .is_replicated = s.quorum,
           .keeps_data = s.keeps_data,
           .takes_over_by_waiting = s.takes_over_by_waiting,
+          .crashes_without_fault = s.has_crashed,
           .follows_conventions = !s.is_external,
           .tolerance = s.tolerance,
           .arrival_gap = s.lease / 8};
