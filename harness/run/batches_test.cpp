@@ -181,7 +181,8 @@ TEST(batches, excuse_a_late_grant_only_if_its_lease_has_expired) {
 TEST(batches, keep_the_load_for_a_grant_that_comes_after_the_window) {
   const result r =
       run_adapter({"keys=one", "wait=100ms", "command_timeout=100ms"},
-                  {.stalls_at = time_point{3900ms}, .stall = 1500ms, .grants_after_stall = true});
+                  {.stalls_at = time_point{3900ms}, .stall = 1500ms, .grants_after_stall = true},
+                  [](setup& s) { s.external.emplace(); });
   EXPECT_GT(r.found.certain_violations, 0U);
 }
 

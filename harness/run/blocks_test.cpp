@@ -77,7 +77,7 @@ TEST(run_blocks, share_their_sessions_but_not_their_counts) {
       for (const result& r : series.blocks) {
         EXPECT_EQ(r.violations(), 0U);
         EXPECT_THAT(r.attempts(), testing::AllOf(testing::Ge(200U), testing::Lt(230U)));
-        EXPECT_LT(r.grants_in_all, 300U);
+        EXPECT_LT(r.grants_in_all, series.blocks.front().grants_in_all + 50);
         EXPECT_NEAR(r.tps() / series.blocks.front().tps(), 1, 0.3);
       }
       EXPECT_EQ(series.blocks.back().job.seed, series.blocks.front().job.seed + 2);

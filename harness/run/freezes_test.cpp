@@ -95,7 +95,8 @@ TEST(freeze, over_the_end_of_the_window_omits_no_arrival) {
 TEST(freeze, over_the_end_of_the_window_does_not_start_an_unlimited_number_of_arrivals) {
   const result r = run_with_stop("loop: open, rate: 2000/s", 100s);
   EXPECT_FALSE(r.verdict.valid);
-  EXPECT_LT(r.totals.scheduled, 20'000U);
+  EXPECT_LT(r.attempts(), 20'000U);
+  EXPECT_NEAR(static_cast<double>(r.totals.counts.due()), 2000 * r.window_s(), 2);
 }
 
 // Its delay is 0.4 % of the time: neither the throughput nor a p99 could tell.

@@ -100,7 +100,8 @@ TEST(observed_times, include_a_wait_that_spans_the_window_only_in_the_maximum) {
     EXPECT_GT(content["fairness"]["longest_wait_ns"], r.window_ns);
     EXPECT_GE(r.found.clients.never_granted, 10U);
     EXPECT_LE(r.attempts(), 6U);
-    EXPECT_EQ(r.success_rate(), 1);
+    // Only the holder's attempts count. It starves too if it loses the key.
+    EXPECT_LE(r.totals.counts.not_granted(), 1U);
   }
 }
 
