@@ -157,10 +157,9 @@ std::optional<cause> find_slow_server(const result& r, const wait_analysis& wait
   const auto last_slow = std::ranges::adjacent_find(all, is_clearly_slower, &node_speed::mean_ns);
   if (last_slow == all.end()) return std::nullopt;
   const double next_ns = std::next(last_slow)->mean_ns;
-  // If its usual request is fast, the node has pauses, which find_paused_server() reports.
-  const stats::histogram& latency = r.totals.nodes.at(last_slow->address).latency;
-  if (r.totals.visits.empty() && is_negligible(latency.value_at_quantile(0.75), last_slow->mean_ns))
-    return std::nullopt;
+  const auto median_ns =
+      static_cast<double>(r.totals.nodes.at(last_slow->address).latency.value_at_quantile(0.5));
+  if (!is_clearly_slower(median_ns, next_ns) && find_paused_server(r)) return std::nullopt;
   std::vector<std::string> slow;
   double excess_ns = 0;
   for (const node_speed& node : std::span(all.begin(), std::next(last_slow))) {

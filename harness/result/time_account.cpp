@@ -233,6 +233,7 @@ class accountant {
       book_on_keys(*slow, take_calls(share * all_calls_ns()) +
                               take_from({&left_.in_pool}, share * left_.in_pool));
     }
+    if (find_paused_server(r_)) book_pauses();
     if (const auto pool = waits_.hidden_pool()) book_on_keys(*pool, take_calls(pool->ns));
   }
 
@@ -251,9 +252,11 @@ class accountant {
   }
 
   void book_pauses() {
+    if (std::exchange(are_pauses_booked_, true)) return;
     if (const auto stalled = waits_.stalled_calls()) {
       double known_ns = 0;
-      for (const cause& c : account_.causes) known_ns += c.kind == cause_kind::server ? c.ns : 0;
+      for (const cause& c : account_.causes)
+        known_ns += c.kind == cause_kind::server || c.kind == cause_kind::outage ? c.ns : 0;
       if (!is_most(known_ns, stalled->ns)) book(*stalled, take_calls(stalled->ns - known_ns));
     }
   }
@@ -298,7 +301,8 @@ class accountant {
   // longer. The job's own hold time and network delay are the same on any machine.
   void book_starvation() {
     if (static_cast<double>(r_.self.reported_p99_ns) >
-        most_slices_for_a_core * noise::time_slice_ns)
+            most_slices_for_a_core * noise::time_slice_ns ||
+        r_.found.longest_gap_ns >= check::least_unserved_ns)
       book_pauses();
     if (!is_most(sum_of(series::release), sum_of(series::hold)) || mostly_thinks(r_, waits_))
       return;
@@ -375,6 +379,7 @@ class accountant {
   waited_times left_;
   time_account account_;
   bool is_gap_explained_ = false;
+  bool are_pauses_booked_ = false;
 };
 
 // Such runs have no steady state whose time could be divided.
