@@ -156,14 +156,21 @@ class Audits(OnRedis):
         self.assertIn("first line\n", done.stderr)
         self.assertRegex(done.stderr, r'any_server_lock.py", line \d+')
 
-    def test_the_exit_of_any_contending_process_ends_the_audit(self):
+    def test_the_exit_of_any_contending_process_is_a_finding(self):
         for process in ("contender0", "contender1"):
             with self.subTest(process):
                 done = self.lockmark("audit", *self.lock, "--case", "exclusion.stress",
                                      "--set", "options.variant=exits", "--set",
                                      "options.last_acquire=2", "--set", f"options.only_in={process}")
-                self.assertEqual(done.returncode, 2, done.stdout)
-                self.assertIn("status 7", done.stderr)
+                self.assertEqual(done.returncode, 1, done.stdout)
+                self.assertIn("ends without any fault", done.stdout)
+                self.assertIn("status 7", done.stdout)
+
+    def test_an_exit_in_the_first_acquire_ends_the_audit(self):
+        done = self.lockmark("audit", *self.lock, "--set", "options.variant=exits",
+                             "--set", "options.last_acquire=1")
+        self.assertEqual(done.returncode, 2, done.stdout)
+        self.assertIn("status 7", done.stderr)
 
     def test_secrets_spoil_neither_the_title_nor_the_rerun_command(self):
         (self.folder / "the s3cr3t-word").write_text(PASSWORD)
@@ -185,10 +192,10 @@ class SlowAudits(OnRedis):
         self.assertEqual(cases["acquire.kill.1"]["result"], "LIMIT")
         self.assertIn("may block its key for ever", " ".join(report["notes"]))
 
-    def test_an_adapter_that_exits_without_a_fault_ends_the_audit(self):
+    def test_an_adapter_that_exits_without_a_fault_fails(self):
         done = self.lockmark("audit", *self.lock, "--set", "options.variant=exits", "--case", "ex*")
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("status 7", done.stderr)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("status 7", done.stdout)
 
 
 class OnConsul(WithServer):

@@ -219,10 +219,29 @@ class Calibration(InFolder):
         self.assertIn("outlives its process", " ".join(result["notes"]))
         self.assertNotIn("session-bound", result["features"])
 
-    def test_an_acquire_that_tries_once_is_repeated(self):
-        _, result, cases = self.result("tries_once", "timeout.kept", "waiter.woken")
-        self.assertEqual(set(cases.values()), {"PASS"})
-        self.assertIn("tries only once", " ".join(result["notes"]))
+    def test_an_acquire_that_tries_once_passes_if_the_adapter_says_so(self):
+        status, _, cases = self.result("declared_to_try_once", "timeout.kept", "waiter.woken")
+        self.assertEqual((status, set(cases.values())), (0, {"PASS"}))
+
+    def test_a_broken_waiter_is_one_finding_whichever_cases_are_selected(self):
+        def play(row):
+            return self.result(*row[:2])
+
+        rows = [("tries_once", "wait.race*", "the adapter declares that it waits"),
+                ("waiter_exits", "wait.race*", "a waiter ends its process"),
+                ("patient_waiter_exits", "timeout.kept", "a waiter ends its process")]
+        with ThreadPoolExecutor(len(rows)) as pool:
+            for (defect, _, text), (status, result, _) in zip(rows, pool.map(play, rows)):
+                with self.subTest(defect):
+                    self.assertEqual((status, len(result["findings"])), (1, 1), result["doubt"])
+                    failed = [case for case in result["cases"] if case["result"] == "FAIL"]
+                    self.assertIn(text, failed[0]["finding"])
+
+    def test_a_bug_that_needs_no_fault_is_not_blamed_on_one(self):
+        cases = self.audit(*FLAWED, "--set", "options.defect=short_lease",
+                           "--case", "release.late-error", "--case", "timeout.kill.*")
+        findings = {case["finding"] for case in cases.values() if case["result"] == "FAIL"}
+        self.assertEqual(findings, {"the lock is freed before its lease ends"})
 
     def test_a_wait_of_zero_that_is_no_try_is_explained(self):
         generated = "sequence.l.o0o1.ya-yb-ra"

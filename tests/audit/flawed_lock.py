@@ -7,6 +7,7 @@ It uses only the standard library, so that no client library adds retries of its
 import collections
 import contextlib
 import hashlib
+import os
 import socket
 import sys
 import threading
@@ -84,13 +85,15 @@ class FlawedLock(lockmark.Adapter):
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
         if self.defect == "undeclared_watchdog":
             setup.features.remove("watchdog")
-        if self.defect == "no_validity":
+        if self.defect in ("no_validity", "short_lease"):
             setup.features.remove("validity")
+        if self.defect == "declared_to_try_once":
+            setup.features.remove("server-side wait")
         if self.defect == "claims_session":
             setup.features.add("session-bound")
         if self.defect == "same_token":
             setup.features.add("fencing token")
-        if self.defect.startswith("declares"):
+        if self.defect.startswith("declares_"):
             setup.fixed_lease = 3
         if self.defect == "hashes_and_pings":
             threading.Thread(target=self.ping, daemon=True).start()
@@ -112,6 +115,8 @@ class FlawedLock(lockmark.Adapter):
             call.lease = int(call.lease)
         if self.defect == "nearest_second":
             call.lease = round(call.lease)
+        if self.defect == "short_lease":
+            call.lease *= 0.6
         call.lease = OWN_LEASES.get(self.defect, call.lease)
 
     def try_once(self, name, owner, lease_ms, is_try):
@@ -178,10 +183,14 @@ class FlawedLock(lockmark.Adapter):
             if call.wait == 0 and self.defect == "refused_try_extends":
                 self.redis.ask("PEXPIRE", call.name, round(call.lease * 1000))
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
-            wait = 0 if self.defect == "tries_once" else wait
+            wait = 0 if self.defect in ("tries_once", "declared_to_try_once") else wait
             wait = 2.5 * wait if self.defect == "one_key_for_all_with_long_waits" else wait
             if self.defect == "long_wait_throws" and time.monotonic() > began + 1.5:
                 raise RuntimeError("the connection is closed")
+            if self.defect == "waiter_exits" and time.monotonic() > began + 0.03:
+                os._exit(7)
+            if self.defect == "patient_waiter_exits" and time.monotonic() > began + 2:
+                os._exit(7)
             left = began + wait - time.monotonic()
             if left <= 0 and self.defect == "timeout_throws":
                 raise TimeoutError("the lock is busy")
@@ -203,7 +212,7 @@ class FlawedLock(lockmark.Adapter):
             call.token = 7
         if self.defect == "token_comes_second":
             call.token = self.redis.ask("INCR", call.name + ":token")
-        if self.defect in ("no_validity", "whole_seconds", "nearest_second"):
+        if self.defect in ("no_validity", "whole_seconds", "nearest_second", "short_lease"):
             return owner
         if not self.has_watchdog:
             sent = time.monotonic() if self.defect == "validity_from_reply" else sent
