@@ -47,7 +47,9 @@ std::string idea_of(const std::string& yaml) {
   take_prefix(content, "\xef\xbb\xbf");
   std::istringstream lines(config::repair_pasted_yaml(std::string(content)));
   std::string text;
-  for (std::string line; std::getline(lines, line) && line.starts_with("# ");) {
+  for (std::string line; std::getline(lines, line);) {
+    if (text.empty() && (trimmed(line).empty() || trimmed(line) == "---")) continue;
+    if (!line.starts_with("# ")) break;
     text += fmt::format("{}{}", text.empty() ? "" : " ", trimmed(line.substr(2)));
     const auto end = text.find_first_of("?.");
     if (end != text.npos) return text.substr(0, end + 1);

@@ -65,7 +65,7 @@ class Quick(Case):
             self.assertNotIn("unknown operation", text)
 
     def test_a_title_ends_at_any_line_ending(self):
-        for start, ending in (("", "\r"), ("", "\r\n"), ("\ufeff", "\n")):
+        for start, ending in (("", "\r"), ("", "\r\n"), ("\ufeff", "\n"), ("---\n", "\n")):
             text = f"{start}# My own\n# checkout\n{JOB}".replace("\n", ending)
             done = self.call("run", self.write("j.yaml", text), "--explain")
             self.assertEqual(done.stdout.splitlines()[0], "j: My own checkout")

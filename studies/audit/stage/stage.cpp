@@ -176,7 +176,9 @@ void stage::add_verdict(attempt& result) {
     return;
   }
   const violation& worst = found.violations.front();
-  result = {verdict::fail, notes_->log.cleaned(worst.finding)};
+  // Only these findings quote the client. Hiding an option's value would garble the others.
+  const bool quotes_client = worst.broken == rule::error || worst.is_conclusive;
+  result = {verdict::fail, quotes_client ? notes_->log.cleaned(worst.finding) : worst.finding};
   result.may_be_slowness = worst.may_be_slowness;
   result.is_conclusive = worst.is_conclusive;
   result.is_immediate =
