@@ -20,6 +20,17 @@ using namespace std::chrono_literals;
 constexpr std::uint32_t spare_key = 200;
 constexpr duration usual_call_wait = 1s;
 constexpr std::uint32_t churn_rounds = 5;
+// A busy machine can delay any round trip by this much.
+constexpr duration unavoidable_latency = 10ms;
+
+// A control cannot take the latency away from an acquire whose timeout is even shorter.
+bool has_removable_fault(const sequence& plan) {
+  return std::ranges::any_of(plan.faults, [&plan](const fault& f) {
+    if (f.what != fault_kind::latency || f.from >= plan.steps.size()) return true;
+    const step& first = plan.steps[f.from];
+    return first.what != action::wait || first.span == 0s || first.span >= unavoidable_latency;
+  });
+}
 
 class player {
  public:
@@ -77,10 +88,11 @@ class player {
 
   // A control takes as long as the attempt that it repeats, so that leases end at the same steps.
   task<void> play_timed_step(std::size_t n) {
+    const bool is_recorded = has_removable_fault(plan_);
     // The step can end with an exception.
-    if (!faults_.empty()) stage_.step_ends.push_back(now() - began_);
+    if (is_recorded) stage_.step_ends.push_back(now() - began_);
     co_await play_step(n);
-    if (!faults_.empty()) stage_.step_ends.back() = now() - began_;
+    if (is_recorded) stage_.step_ends.back() = now() - began_;
     const std::vector<duration>& control = stage_.control_step_ends;
     if (n < control.size()) co_await clients_.work_until(began_ + control[n]);
   }
