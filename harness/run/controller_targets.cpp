@@ -170,6 +170,7 @@ task<void> run_controller::check_clusters(result& r) {
 }
 
 task<void> run_controller::check_removal(result& r) {
+  data_was_removed_ = false;  // each block has its own result
   for (run_target& t : targets_) {
     if (t.is_lost(r)) continue;
     const std::optional<housekeeping::removed_data> removed = co_await t.keeper.take_removal();
