@@ -40,6 +40,7 @@ part_writer::part_writer(std::filesystem::path folder, const wire::Hello& agent,
   // Nothing that would let its reader in: neither here nor at the servers.
   assignment.clear_targets();
   assignment.clear_options();
+  assignment.clear_attachments();  // their paths name the user's folders
   const config::job job = config::parse_job(assignment.job(), "the coordinator's job");
   assignment.set_job(config::print_job(config::redacted(job)));
   wire::PartRecord record;

@@ -48,6 +48,13 @@ bool is_option_switch(std::string_view key, std::string_view value) {
   return key.starts_with("options.") && is_switch(value);
 }
 
+// Such as "5.0.0-beta.2" or "v4.13".
+bool is_version_number(std::string_view text) {
+  take_prefix(text, "v");
+  const std::size_t end = text.find_first_not_of("0123456789");
+  return end > 0 && (end == text.npos || text[end] == '.') && all_of(text, ".-+_");
+}
+
 // A label shows free text, so more of its names count as secret.
 bool labels_a_secret(std::string_view key, std::string_view value) {
   return key.starts_with("options.") && !is_public_value(value) &&
@@ -154,8 +161,7 @@ std::string redacted_value_of(std::string_view option, std::string_view word) {
 
 bool is_public_option(std::string_view name, std::string_view value) {
   if (names_a_secret(name)) return value.empty() || is_switch(value);
-  return is_public_value(value) ||
-         (name == "version" && is_name_with_version(fmt::format("library@{}", value)));
+  return is_public_value(value) || (name == "version" && is_version_number(value));
 }
 
 std::vector<std::string> secrets_in_option(std::string_view name, const std::string& value) {

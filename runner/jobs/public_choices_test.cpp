@@ -4,19 +4,19 @@
 #include <string>
 
 #include "harness/base/strings.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/config/public_value.hpp"
 #include "runner/jobs/catalogue.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 void expect_choices_are_saved(const lock_option& option) {
-  EXPECT_TRUE(config::is_public_option(option.name, option.preset)) << option.name;
+  EXPECT_TRUE(config::is_public_value(option.preset)) << option.name;
   // An option that accepts any word has no choices.
   if (option.accepts("anything")) return;
   for (const std::string& word : words_in(option.values, " ,;")) {
     if (!option.accepts(word)) continue;
-    EXPECT_TRUE(config::is_public_option(option.name, word)) << option.name << "=" << word;
+    EXPECT_TRUE(config::is_public_value(word)) << option.name << "=" << word;
   }
 }
 
