@@ -211,6 +211,7 @@ task<void> case_runner::check_blame(const case_entry& e, std::vector<duration> s
   on.control_step_ends = std::move(step_ends);
   attempt control = co_await on.play(e.which.play);
   if (control.is == verdict::fail && control.symptom == failed.symptom) {
+    control.clues.append_range(failed.clues);  // they link it to other cases of the same bug
     failed = std::move(control);
   } else if (control.is != verdict::inconclusive) {
     needs_fault_.insert(failed.finding);

@@ -125,16 +125,19 @@ violation programming_error(const call_record& c) {
           .is_conclusive = true};
 }
 
-// A process may end a moment after the call that made it do so.
+// The call in which a process ends may only lose its connection, so that the next one finds out.
 bool has_just_waited(const evidence& e, const call_record& crashed) {
-  const call_record* last = nullptr;
+  const call_record* before = &crashed;
   for (const call_record& c : e.h.calls) {
-    if (c.process == crashed.process && c.what == operation::acquire && &c <= &crashed) last = &c;
+    if (c.process == crashed.process && c.what == operation::acquire && &c < &crashed) before = &c;
   }
-  return last != nullptr && std::ranges::any_of(e.holds, [last](const hold& held) {
-           return held.grant->key == last->key && held.grant->client != last->client &&
-                  held.since() < last->ended && held.given_up_at > last->began;
-         });
+  return std::ranges::any_of(e.holds, [&](const hold& held) {
+    const auto waits_for_it = [&held](const call_record& c) {
+      return c.what == operation::acquire && c.key == held.grant->key &&
+             c.client != held.grant->client && held.since() < c.ended && held.given_up_at > c.began;
+    };
+    return waits_for_it(crashed) || waits_for_it(*before);
+  });
 }
 
 violation crash_of(const evidence& e, const call_record& c) {
