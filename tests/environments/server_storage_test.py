@@ -41,6 +41,14 @@ class Quick(Case):
             done = self.call("up", "etcd", env={"TMPDIR": memory})
             self.assertIn("log /var/tmp/lockmark-local-etcd-", done.text)
 
+    def test_a_server_in_memory_is_not_marked_as_synced(self):
+        no_disk = ("unshare", "-rm", "sh", "-c", 'mount -t tmpfs none /var/tmp && exec "$@"', "sh")
+        done = self.call("table", "--on=local:etcd", "--scenarios=small.yaml", "--repeats=1",
+                         "--out=out", launcher=no_disk, env={"TMPDIR": "/var/tmp"})
+        self.assertNotIn("synced to disk", done.text)
+        self.assertEqual(self.runs("out")[0]["provenance"]["server"]["server.durability"],
+                         "none (in memory)")
+
 
 if __name__ == "__main__":
     main()
