@@ -33,7 +33,9 @@ fake::script firewall(const fake::reply& rejection) {
 
 task<void> run_without_introspection(loop& l, driver& d) {
   const description facts = co_await d.prepare(l, l.now() + 20s);
-  EXPECT_EQ(facts, description{session_fact::unknown_overrides()});
+  const description expected{{session_fact::transport, session_fact::plain_text},
+                             session_fact::unknown_overrides()};
+  EXPECT_EQ(facts, expected);
   const std::vector<finding> findings = co_await d.preflight(l, {}, l.now() + 20s);
   EXPECT_THAT(findings, AllOf(testing::SizeIs(4), Each(testing::Field(&finding::unchecked, true))));
   const server_counters counters = co_await d.counters(l, l.now() + 20s);
