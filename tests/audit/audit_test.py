@@ -239,7 +239,8 @@ class Calibration(InFolder):
 
     def test_a_bug_that_needs_no_fault_is_not_blamed_on_one(self):
         cases = self.audit(*FLAWED, "--set", "options.defect=short_lease",
-                           "--case", "release.late-error", "--case", "timeout.kill.*")
+                           "--case", "release.late-error", "--case", "timeout.kill.*",
+                           "--case", "release.pause.1", "--case", "wait.pause.1")
         findings = {case["finding"] for case in cases.values() if case["result"] == "FAIL"}
         self.assertEqual(findings, {"the lock is freed before its lease ends"})
 

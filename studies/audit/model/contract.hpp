@@ -29,9 +29,10 @@ struct lock_contract {
   bool takes_over_by_waiting = false;
   bool must_replace_session = false;   // the client must work again after its session has ended
   bool crashes_without_fault = false;  // so a fault does not explain a crash
-  bool follows_conventions = false;    // those of harness/driver.hpp
-  bool compares_keys = false;          // the case repeats its steps while another key is in use
-  bool is_under_load = false;          // the case is a load at full speed
+  double early_expiry = 0;  // the share of its lease that an undisturbed hold lasts; 0: all of it
+  bool follows_conventions = false;  // those of harness/driver.hpp
+  bool compares_keys = false;        // the case repeats its steps while another key is in use
+  bool is_under_load = false;        // the case is a load at full speed
 
   duration tolerance = std::chrono::seconds{3};           // for a client to react
   duration recovery = std::chrono::seconds{15};           // for a client to work after a fault

@@ -12,6 +12,7 @@ namespace {
 constexpr const char* false_renewal =
     "renew reports success although the client no longer holds the lock";
 constexpr const char* harmful_renewal = "renew shortens or ends another client's lease";
+constexpr const char* early_expiry = "the lock is freed before its lease ends";
 constexpr const char* expired_waiter =
     "a waiter whose lease or session has expired is still granted the lock";
 
@@ -26,6 +27,14 @@ bool has_lapsed(const evidence& e, const hold& held, time_point at) {
     if (may_renew && r.at < std::min(at, renewed + lease)) renewed = std::max(renewed, r.at);
   }
   return renewed + lease < at;
+}
+
+// Whether the hold would have ended by then without any fault, as the calibration has seen.
+bool has_expired_early(const evidence& e, const hold& held, time_point at) {
+  const call_record& promise = held.promise();
+  const duration age = at - promise.ended + lease_margin(e.lock);
+  return e.lock.early_expiry > 0 && held.renewal == nullptr && age < promise.lease &&
+         age >= promise.lease * e.lock.early_expiry;
 }
 
 // Whether the lock was still taken after the call, which then cannot have deleted it.
@@ -132,8 +141,7 @@ const char* early_end_of(const evidence& e, const hold& earlier, time_point at) 
     return fault->ended > earlier.since() ? idle_watchdog_after_failure : idle_watchdog_after_fault;
   }
   const bool is_late = e.lock.has_fixed_lease() && at - earlier.since() > grant.lease / 8;
-  return is_late && earlier.renewal == nullptr ? "the lock is freed before its lease ends"
-                                               : nullptr;
+  return is_late && earlier.renewal == nullptr ? early_expiry : nullptr;
 }
 
 // What the earlier holder's own renewal did wrong, if it made any.
@@ -184,6 +192,8 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
   if (later.grant->what == operation::renew || follows_renewal) {
     v.broken = rule::renewal;
     v.finding = false_renewal;
+  } else if (has_expired_early(e, earlier, later.since())) {
+    v.finding = early_expiry;
   } else if (has_lease_of_former_holder(e, earlier, later)) {
     v.broken = rule::harm;
     v.finding = harmful_renewal;
@@ -271,7 +281,12 @@ void check_exclusion(const evidence& e, judgement& found) {
       judge_stale_hold(e, next, *certain.back(), at, found);
     } else if (next.is_believed_at(at) && leaves_no_room(e.lock, grants_of(others), is_shared)) {
       for (const hold* held : others) {
-        if (!held->is_certain_at(at)) judge_stale_hold(e, *held, next, at, found);
+        if (held->is_certain_at(at)) continue;
+        if (has_expired_early(e, *held, at)) {
+          found.violations.push_back(explain_overlap(e, *held, next, true));
+        } else {
+          judge_stale_hold(e, *held, next, at, found);
+        }
       }
     }
     others.push_back(&next);

@@ -51,7 +51,10 @@ class player {
     for (const fault& f : plan_.faults)
       faults_.emplace_back(stage_, clients_, *cast_.at(f.client), f);
     const std::vector<duration>& control = stage_.control_step_ends;
-    if (!control.empty()) stage_.note(cast_.front()->who, "the case is repeated without its fault");
+    if (!control.empty()) {
+      stage_.notes()->log.add(cast_.front()->who.name(), event_kind::call,
+                              "the case is repeated without its fault");
+    }
     began_ = now();
     for (std::size_t n = 0; n <= plan_.steps.size(); ++n) {
       const bool may_stop = n < plan_.steps.size() && plan_.steps[n].what == action::stop_if_flat;

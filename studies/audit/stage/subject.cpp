@@ -59,6 +59,7 @@ lock_contract contract_of(const subject& s, pace p) {
           .keeps_data = s.keeps_data,
           .takes_over_by_waiting = s.takes_over_by_waiting,
           .crashes_without_fault = s.has_crashed,
+          .early_expiry = s.early_expiry,
           .follows_conventions = !s.is_external,
           .tolerance = s.tolerance,
           .arrival_gap = s.lease / 8};

@@ -51,6 +51,7 @@ struct subject {
   bool has_crashed = false;            // a process ended without a fault, so none is shared
   bool has_broken_waiter = false;      // it crashed or gave up at once, which a case must show
   bool should_wait = false;            // see lock_contract
+  double early_expiry = 0;             // the same
   bool takes_over_by_waiting = false;  // the same
   bool cannot_take_over = false;   // nobody gets the lock of a dead holder soon enough for a case
   duration own_lease{};            // the library uses it whatever it is asked for; zero if none
