@@ -282,11 +282,10 @@ void check_exclusion(const evidence& e, judgement& found) {
     } else if (next.is_believed_at(at) && leaves_no_room(e.lock, grants_of(others), is_shared)) {
       for (const hold* held : others) {
         if (held->is_certain_at(at)) continue;
-        if (has_expired_early(e, *held, at)) {
-          found.violations.push_back(explain_overlap(e, *held, next, true));
-        } else {
-          judge_stale_hold(e, *held, next, at, found);
-        }
+        const std::size_t known = found.violations.size();
+        judge_stale_hold(e, *held, next, at, found);
+        if (found.violations.size() > known && has_expired_early(e, *held, at))
+          found.violations.back() = explain_overlap(e, *held, next, true);
       }
     }
     others.push_back(&next);

@@ -27,11 +27,10 @@ task<void> watch_live_holder(stage& s, bool& seems_to_renew) {
   };
   seems_to_renew =
       !is_taken_over && std::ranges::any_of(s.history_so_far().requests, is_unrequested);
-  if (is_taken_over && s.has(feature::lease)) {
-    const duration lasted = other.last_call().record.ended - taken.began;
-    if (lasted > lease / 4 && lasted < lease - lease_margin(s.contract()))
-      s.run().calibrated().early_expiry = to_seconds(lasted) / to_seconds(lease);
-  }
+  const duration lasted = is_taken_over ? other.last_call().record.ended - taken.began : lease;
+  const bool is_early =
+      s.has(feature::lease) && lasted > lease / 4 && lasted < lease - lease_margin(s.contract());
+  s.run().calibrated().early_expiry = is_early ? to_seconds(lasted) / to_seconds(lease) : 0;
   if (is_taken_over && !s.about().can_expire() &&
       other.last_call().record.ended > taken.began + lease * 3 / 4) {
     notice_feature(s.run(), feature::lease, "lease", "its lock expires after the lease");
