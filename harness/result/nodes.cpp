@@ -121,9 +121,11 @@ std::vector<node_speed> node_speeds(const result& r, bool counts_acquires) {
     const std::int64_t ns = static_cast<std::int64_t>(node.latency.sum_ns()) -
                             (3 * c.silent_ns * static_cast<std::int64_t>(r.job.clients));
     const std::int64_t calls = node.latency.count() + c.acquires;
-    all.push_back(
-        {address, static_cast<double>(calls),
-         counts_acquires ? mean_ns(ns + c.acquire_ns, calls) : mean_ns(ns, node.latency.count())});
+    const double call_ns =
+        counts_acquires ? mean_ns(ns + c.acquire_ns, calls) : mean_ns(ns, node.latency.count());
+    // Subtracting a stall must not make the node look faster than its usual request.
+    const auto median_ns = static_cast<double>(node.latency.value_at_quantile(0.5));
+    all.push_back({address, static_cast<double>(calls), std::max(call_ns, median_ns)});
   }
   std::ranges::sort(all, std::greater{}, &node_speed::mean_ns);
   return all;

@@ -181,6 +181,10 @@ class accountant {
       if (!is_outage && is_negligible(why.ns, all_ns)) continue;
       double ns = take_calls(why.ns);
       ns += take_from({&left_.in_pool}, why.ns - ns);
+      // A client that waits for the dead also sees live holders come and go.
+      if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_outage) {
+        ns += take_from({&left_.behind_holders, &left_.behind_releases}, fault->ns - ns);
+      }
       if (is_outage) {
         ns = std::max(1.0, ns + std::exchange(unused_wait_ns, 0) + take_any(outage->ns - ns));
         outage.reset();
