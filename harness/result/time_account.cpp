@@ -182,7 +182,8 @@ class accountant {
       double ns = take_calls(why.ns);
       ns += take_from({&left_.in_pool}, why.ns - ns);
       // A client that waits for the dead also sees live holders come and go.
-      if (const auto fault = find_blocking_fault(r_, waits_); fault && !is_outage) {
+      const bool is_largest = account_.causes.size() == before;
+      if (const auto fault = find_blocking_fault(r_, waits_); fault && is_largest && !is_outage) {
         ns += take_from({&left_.behind_holders, &left_.behind_releases}, fault->ns - ns);
       }
       if (is_outage) {
