@@ -199,7 +199,8 @@ class Quick(MarkedCase):
         launch = f"env ANY=zq7launch_variable sh -c 'exec {LOCKMARK} agent --keep parts' zq7launch"
         self.marked("table", *TABLE, "--on", self.url, *CLIENT, "--agents", "1", "--launch", launch,
                     "--out", "out")
-        self.assertTrue(list(self.path.glob("parts/*")))
+        run = json.loads(self.result_file("out/**/run.json").read_text())
+        self.assertEqual(len(run["hosts"]), 1)
 
 
 class Extended(MarkedCase):
