@@ -20,7 +20,7 @@
 #include "harness/base/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/config/option_secrets.hpp"
 
 namespace lockmark::exec {
 namespace {

@@ -12,6 +12,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/base/words.hpp"
+#include "harness/config/option_secrets.hpp"
 #include "harness/config/public_value.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"

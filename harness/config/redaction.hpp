@@ -13,9 +13,6 @@ namespace lockmark::config {
 // Whether the value of a lock's option may be stored as it is: see is_public_value.
 bool is_public_option(std::string_view name, std::string_view value);
 
-// The parts of a lock's options that no saved message or log may quote.
-std::vector<std::string> secrets_in_option(std::string_view name, const std::string& value);
-
 // Hides free text in the lock's options and in the filter of a trace, the arguments of users'
 // commands, and logins in URLs. Idempotent. Such a job cannot be run: see hidden_keys.
 job redacted(job whole);

@@ -10,7 +10,7 @@
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/config/option_secrets.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/transport.hpp"

@@ -55,7 +55,8 @@ const std::vector<direction>& directions() {
                    "harness/config/url.hpp", "harness/config/proxied.hpp",
                    "harness/config/target_reader.hpp", "harness/server_admin.hpp",
                    "harness/external_session.hpp", "harness/cycle_session.hpp",
-                   "harness/framing.hpp", "harness/unique_fd.hpp"},
+                   "harness/framing.hpp", "harness/unique_fd.hpp",
+                   "harness/config/option_secrets.hpp"},
        .allowed_in_tests = {"deploy/local/", "harness/time/",
                             "studies/audit/stage/message_proxy.hpp"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
