@@ -83,6 +83,7 @@ class Balancer:
         self.accepted = 0
         self.busiest = 0  # the most reads on one connection
         self.cuts_once_at = None  # bytes that make it close their connection
+        self.delay_s = 0  # in each direction
         self.flows = threading.Event()  # while it is clear, the servers seem frozen
         self.flows.set()
         self._turns = itertools.count()
@@ -124,6 +125,8 @@ class Balancer:
                     if not data:
                         raise ConnectionResetError
                     self.flows.wait()
+                    if self.delay_s:
+                        time.sleep(self.delay_s)
                     key.data.sendall(data)
         self._open.discard(client)
 
