@@ -122,15 +122,16 @@ class Quick(RootCauses):
 class Extended(RootCauses):
     def test_a_distant_member_is_named(self):
         # The MySQL driver leaves a node whose login is too slow.
-        for topology, delay_s in (("zookeeper-3", 0.15), ("etcd-3", 0.15), ("mysql-galera", 0.0125)):
+        for topology, delay_s in (("zookeeper-3", 0.15), ("etcd-3", 0.15), ("mysql-galera", 0.02)):
             with self.subTest(topology), Servers(topology) as servers, Balancer(servers.port) as distant:
                 distant.delay_s = delay_s
                 url = with_hosts(servers.url, ",".join([distant.address, *addresses(servers)[1:]]))
+                lock = ()
                 if topology == "mysql-galera":
-                    url = with_query(url, "writers=all")
+                    url, lock = with_query(url, "writers=all"), ("--lock", "mysql/unique_key")
                 run, _ = self.measure("small.yaml", "--on", url, "--set", "load.instances=24", "--clients", "24",
                                       "--set", "load.think=exponential(2s)", "--keys", "own", "--wait", "10s",
-                                      "--set", "warmup=3s", "--duration", "6s")
+                                      "--set", "warmup=3s", "--duration", "6s", *lock)
                 self.assertRegex(cause(run), f"^one server, {distant.address}: ")
 
 
