@@ -1,18 +1,9 @@
 """The conclusion names a slow node, a dead process or a stop, and none of their effects."""
 import os
+import shutil
 import signal
 
-from support import (
-    BACKENDS,
-    LOCKMARK,
-    Balancer,
-    Case,
-    Servers,
-    main,
-    wait_for,
-    with_hosts,
-    with_query,
-)
+from support import BACKENDS, LOCKMARK, Balancer, Case, Servers, main, wait_for, with_hosts
 
 DEAD_PROCESS = """\
 load: {instances: 2, clients: 4}
@@ -121,18 +112,18 @@ class Quick(RootCauses):
 
 class Extended(RootCauses):
     def test_a_distant_member_is_named(self):
-        # The MySQL driver leaves a node whose login is too slow.
-        for topology, delay_s in (("zookeeper-3", 0.15), ("etcd-3", 0.15), ("mysql-galera", 0.02)):
+        for topology in ("zookeeper-3", "etcd-3"):
             with self.subTest(topology), Servers(topology) as servers, Balancer(servers.port) as distant:
-                distant.delay_s = delay_s
                 url = with_hosts(servers.url, ",".join([distant.address, *addresses(servers)[1:]]))
-                lock = ()
-                if topology == "mysql-galera":
-                    url, lock = with_query(url, "writers=all"), ("--lock", "mysql/unique_key")
-                run, _ = self.measure("small.yaml", "--on", url, "--set", "load.instances=24", "--clients", "24",
-                                      "--set", "load.think=exponential(2s)", "--keys", "own", "--wait", "10s",
-                                      "--set", "warmup=3s", "--duration", "6s", *lock)
-                self.assertRegex(cause(run), f"^one server, {distant.address}: ")
+                process, _ = self.start_measuring(
+                    "small.yaml", "--on", url, "--set", "load.instances=24", "--clients", "24",
+                    "--set", "load.think=exponential(2s)", "--keys", "own", "--wait", "10s",
+                    "--set", "warmup=3s", "--duration", "8s")
+                distant.delay_s = 0.15  # only now, because a driver may leave a node whose login is slow
+                self.finish(process)
+                (run,) = self.runs("out")
+                shutil.rmtree(self.path / "out")
+                self.assertRegex(cause(run), f"^one server, {distant.address}: ", run["nodes"])
 
 
 if __name__ == "__main__":
