@@ -204,13 +204,15 @@ TEST_P(agreement, of_a_run_and_its_row) {
   EXPECT_EQ(run.content().at("conclusion").at("grade"), expected_.grade);
   EXPECT_EQ(run.content().at("conclusion").at("exit_status"), expected_.exit_status);
 
-  const std::string word = report::row_of(run).verdict().word();
+  const verdicts::verdict verdict = report::row_of(run).verdict();
+  const std::string start = verdict.main_fact() ? verdict.answer() : verdict.word();
+  EXPECT_THAT(start, HasSubstr(verdict.word()));
   for (const std::string& text : {report::run_summary_terminal(run, 200, marked),
                                   report::run_brief(run, "/nowhere", "", 200, marked)}) {
-    EXPECT_THAT(text, HasSubstr("<" + expected_.color + ">" + word));
+    EXPECT_THAT(text, HasSubstr("<" + expected_.color + ">" + start));
     EXPECT_EQ(has(text, "<good>"), expected_.grade == "pass");
   }
-  EXPECT_THAT(report::run_markdown(run), HasSubstr("**result**: " + word));
+  EXPECT_THAT(report::run_markdown(run), HasSubstr("**result**: " + start));
   expect_junit(report::junit_xml({report::test_case_of(run)}), expected_);
 
   const std::filesystem::path file = testing::TempDir() + fmt::format("agreement-{}", getpid());
