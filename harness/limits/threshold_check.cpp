@@ -4,6 +4,8 @@
 #include "harness/report/rows/operations.hpp"
 #include "harness/report/rows/row.hpp"
 #include "harness/report/text/run_numbers.hpp"
+#include "harness/report/text/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -77,6 +79,12 @@ bool is_met_despite_noise(const threshold& limit, const report::row& summary,
   const bool is_time = f.in == report::unit::time;
   const double ipc_ns = is_time ? whole.durations.pipe.max_ns.value_or(0) : 0;
   return summary.valid || !limit.is_broken_by(seen.value.value_or(0) + ipc_ns);
+}
+
+bool worsens_with_the_queue(const threshold& limit, const report::figure& f) {
+  const bool is_latency = f.in == report::unit::time &&
+                          (f.from == report::source::response || f.from == report::source::writes);
+  return limits_the_bad_side(limit, f) && (is_latency || f.name == "success_rate");
 }
 
 // The longest pause between two tries of a waiting client; 0 if none had to try again.
@@ -187,6 +195,14 @@ verdicts::obligation check_limit(const threshold& given, const report::recorded_
             : "and host noise may be the cause; measure again on a quieter machine";
     return result(state::unknown,
                   fmt::format("{} cannot be judged ({}), {}", limit.name(), was, why));
+  }
+  if (const auto share = verdicts::share_granted_as_queue_grew(whole);
+      share && worsens_with_the_queue(limit, f) &&
+      (f.name != "success_rate" || limit.is_broken_by(*share))) {
+    return result(state::unknown,
+                  fmt::format("{} cannot be judged ({}), because the lock sustained only {} of the "
+                              "rate and its queue kept growing; lower the rate or run for longer",
+                              limit.name(), was, report::share_text(*share)));
   }
   if (f.name == "violations" && summary.untested) {
     return result(state::unknown,

@@ -126,6 +126,12 @@ std::vector<quantile_estimate> estimate_quantiles(const attempts& all,
       estimate.value = all.at_quantile(q);
       estimate.interval =
           wider(*exact, with_failed_times(redrawn[i].value_or(*exact), *exact, first_failure));
+      // Resampled blocks can miss a tail that lies in one interval, such as a stall's.
+      const auto is_below = [](const quantile_ns& a, const quantile_ns& b) {
+        return !a.censored && !b.censored && a.value_ns < b.value_ns;
+      };
+      if (is_below(estimate.interval.high, estimate.value)) estimate.interval.high = exact->high;
+      if (is_below(estimate.value, estimate.interval.low)) estimate.interval.low = exact->low;
       if (estimate.value.censored && is_supported(q, all.granted.count())) {
         estimate.of_grants_ns = all.granted.value_at_quantile(q);
       }

@@ -206,6 +206,21 @@ TEST(confidence, estimates_only_what_is_supported) {
   EXPECT_GT(estimates[1].interval.high.value_ns, 1'980'000);
 }
 
+TEST(confidence, the_interval_contains_a_tail_that_the_resampled_blocks_miss) {
+  interval_bootstrap series;
+  histogram all, stalled;
+  for (int i = 1; i <= 20; ++i) {
+    series.add(ramp(20 * i), 0);
+    all.merge(ramp(20 * i));
+  }
+  for (int i = 0; i < 500; ++i) stalled.record(3'000'000'000);
+  all.merge(stalled);
+  const double p99 = 0.99;
+  const quantile_estimate estimate = estimate_quantiles({all}, series, std::span(&p99, 1), 1)[0];
+  EXPECT_LE(estimate.interval.low.value_ns, estimate.value.value_ns);
+  EXPECT_GE(estimate.interval.high.value_ns, estimate.value.value_ns);
+}
+
 // The contents of the rows, which other code needs for its own bounds.
 TEST(confidence, tells_what_each_stretch_of_a_series_held) {
   interval_bootstrap series;

@@ -22,13 +22,15 @@ std::uint64_t combined_id(std::uint64_t key, std::uint32_t owner) {
 // Requests wait here, in order of arrival, until their outcome is known.
 class request_queue {
  public:
-  enum class state : std::uint8_t { waiting, holding, done, failed };
+  enum class state : std::uint8_t { waiting, holding, done, gave_up, failed };
 
   struct entry {
     lock_event first;
     state now = state::holding;
     std::int64_t latest_ns = 0;  // of the last attempt
     std::optional<duration> hold{};
+    // A single failed SET NX may instead be a retry of a request that draws a new token each time.
+    bool is_distinct = false;
   };
 
   request_queue(reading& file, const request_sink& sink) : file_(&file), sink_(&sink) {}
@@ -58,17 +60,27 @@ class request_queue {
       }
       if (next.now == state::failed) {
         file_->skip("a failed attempt", next.first.line);
-      } else {
-        (*sink_)(next.first.time_ns, next.first.key, next.hold);
+        ++failed_;
+        continue;
       }
+      // A request that gave up is part of the demand. It gets the latest hold time of its key.
+      std::optional<duration>& latest = latest_holds_[next.first.key % latest_holds_.size()];
+      if (next.hold) latest = next.hold;
+      (*sink_)(next.first.time_ns, next.first.key, next.now == state::gave_up ? latest : next.hold);
     }
   }
 
+  std::uint64_t failed() const { return failed_; }
+
  private:
+  static constexpr std::size_t keys_with_a_latest_hold = 65'536;
+
   reading* file_;
   const request_sink* sink_;
   std::deque<entry> entries_;
+  std::vector<std::optional<duration>> latest_holds_{keys_with_a_latest_hold};
   std::uint64_t passed_ = 0;
+  std::uint64_t failed_ = 0;
 };
 
 using request_state = request_queue::state;
@@ -172,7 +184,14 @@ class attempt_pairing {
     pass_on(false);
   }
 
-  void finish() { pass_on(true); }
+  void finish() {
+    pass_on(true);
+    if (queue_.failed() == 0) return;
+    file_->read_as.warnings.push_back(fmt::format(
+        "the replay leaves out {}, because the log does not show whether they were retries or "
+        "separate requests; the application's success rate may have been lower",
+        counted(queue_.failed(), "failed attempt")));
+  }
 
  private:
   struct holder {
@@ -266,6 +285,7 @@ class attempt_pairing {
     if (number) file_->skip("a retry of a failed attempt", e.line);
     const std::uint64_t request = number ? *number : queue_.add(e, request_state::waiting);
     queue_[request].latest_ns = e.time_ns;
+    queue_[request].is_distinct = number.has_value() || kind == row_kind::refusal;
     if (kind == row_kind::refusal ||
         (kind == row_kind::attempt && current != nullptr && !is_retry_of_holder)) {
       // Some applications store the same value in every lock. Only the client tells them apart.
@@ -297,7 +317,7 @@ class attempt_pairing {
         request.now = request_state::done;
       } else {
         waiters_.erase(id);
-        request.now = request_state::failed;
+        request.now = request.is_distinct ? request_state::gave_up : request_state::failed;
       }
     });
   }

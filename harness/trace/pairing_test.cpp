@@ -124,7 +124,16 @@ TEST(trace_monitor, follows_a_hash_lock_through_reentry_and_a_long_wait) {
       "3002 c1 EVALSHA 11 1 a 9000 t1;exists a;hexists a t1;pttl a",
       "3011 c2 EVALSHA 22 2 a latch t2;get latch;hexists a t2;hincrby a t2 -1;del a"};
   for (const bool lists_call_last : {false, true})
-    EXPECT_EQ(rows_in(script_output(scripts, lists_call_last)), "0 a 3000000;5 a 10000;");
+    EXPECT_EQ(rows_in(script_output(scripts, lists_call_last)),
+              "0 a 3000000;5 a 10000;3002 a 10000;");
+}
+
+TEST(trace_monitor, a_request_that_gave_up_is_replayed_with_the_hold_time_of_its_key) {
+  const std::string text =
+      monitor_output({"0 c1 SET a t1 NX", "1 c4 SET b t4 NX", "2 c4 DEL b", "5 c2 SET a t2 NX",
+                      "7 c3 SET a t3 NX", "15 c2 SET a t2 NX", "30 c1 DEL a"});
+  EXPECT_EQ(rows_in(text), "0 a 30000;1 b 1000;5 a 30000;");
+  EXPECT_THAT(description_of(text), HasSubstr("leaves out 1 failed attempt"));
 }
 
 TEST(trace_monitor, follows_other_locks_that_scripts_take) {

@@ -17,6 +17,8 @@ constexpr double least_usual_success = 0.9;
 // another client got this many grants.
 constexpr std::uint64_t attempts_of_shut_out_client = 3;
 constexpr std::uint64_t grants_beside_shut_out_client = 50;
+// A busy machine alone rarely stalls the load generator for this long.
+constexpr double least_named_stall_s = 1;
 
 // The cause of an obligation that errors have refuted although the run had faults.
 constexpr const char* unexcused_errors = "errors";
@@ -212,12 +214,22 @@ class run_evidence {
     }
   }
 
+  double longest_stall_s() const {
+    double longest = 0;
+    for (const stored::mark& mark : r_.marks) {
+      if (mark.kind == "stood_still") longest = std::max(longest, mark.for_s);
+    }
+    return longest;
+  }
+
   message why_spoiled(kind of) const {
     // A busy machine does not explain a run without any attempt.
     if (of == kind::load_delivered || of == kind::calls_answered || r_.samples == 0) {
       return first_reason();
     }
     const std::string source = noise_source();
+    if (of == kind::full_speed && longest_stall_s() >= least_named_stall_s)
+      return {"verdict_stalled", {fmt::format("{:.1f}", longest_stall_s())}};
     if (const auto starved = reason(finding_type::starved)) {
       return source.empty() ? *starved : message{"verdict_starved", starved->values};
     }
@@ -336,6 +348,8 @@ class run_evidence {
   }
 
   std::optional<message> unserved_clients() const {
+    if (const std::optional<double> share = share_granted_as_queue_grew(r_))
+      return message{"verdict_queue_grew", {success_percent(*share)}};
     if (const double success = r_.success_rate.value_or(1); success < least_usual_success) {
       const std::string percent = success_percent(success);
       if (verdict_.saturated && !r_.run.is_closed_loop()) {
@@ -397,6 +411,19 @@ bool has_shut_out_client(const stored::run_record& run) {
   const bool waited_throughout = f.grants_per_client_min == 0 && f.grants_per_client_max > 1 &&
                                  f.longest_wait_ns.value_or(0) / 1e9 >= run.run.window_s;
   return always_failed || was_passed_over || waited_throughout;
+}
+
+std::optional<double> share_granted_as_queue_grew(const stored::run_record& run) {
+  const double offered_per_s = run.harness.offered_per_s.value_or(0);
+  const bool has_constant_rate = offered_per_s > 0 && !run.run.is_closed_loop() &&
+                                 run.stages.empty() && !run.burst && !run.trace;
+  // TPS leaves out the attempts that found their row sold out, and the time of an outage.
+  const bool is_tps_comparable = run.writes.counts.sold_out.value_or(0) == 0 &&
+                                 std::ranges::all_of(run.faults, &stored::fault::harmless);
+  if (!run.verdict.saturated || !has_constant_rate || !is_tps_comparable) return std::nullopt;
+  const double share = run.tps.value_or(0) / offered_per_s;
+  if (share >= least_usual_success * run.success_rate.value_or(0)) return std::nullopt;
+  return share;
 }
 
 ledger plan_of_run(const std::vector<std::string>& limits) {

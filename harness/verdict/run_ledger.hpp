@@ -1,6 +1,7 @@
 // The obligations of one run, and what its run.json shows about each of them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,10 @@ bool is_kept_with_run(const obligation& o);
 
 // Such a client finishes few attempts or none, so it barely lowers the success rate.
 bool has_shut_out_client(const stored::run_record& run);
+
+// The share of a constant rate that the lock granted within the window, if the successes rest on
+// attempts that queued beyond it. A longer run then has a lower success rate or a higher latency.
+std::optional<double> share_granted_as_queue_grew(const stored::run_record& run);
 
 // Writes `conclusion` into a run.json, and withdraws `verdict.held` and `verdict.valid` if the run
 // has not earned them. `limits` has one obligation for each limit, with the limit as its subject.

@@ -38,13 +38,26 @@ class Quick(Case):
 
     def test_an_overloaded_run_begins_with_the_overload(self):
         self.assert_last_line(["run", "contended", *OVERLOADED],
-                              r" result overloaded: only \d+ % .*\(PASS with reservations\)",
+                              r" result overloaded: .*only \d+ % .*\(PASS with reservations\)",
                               ("qualified",))
+
+    def test_a_growing_queue_meets_no_limit_that_a_longer_run_would_break(self):
+        done = self.call("run", "contended", "--on", "memory:", "--rate", "20/s", "--hold", "100ms",
+                         "--wait", "60s", "--clients", "100", *SHORT, "--require", "success_rate>90%",
+                         "--require", "p50<30s", "--require", "success_rate>5%", "--out", "out")
+        (run,) = self.runs("out")
+        self.assertEqual((run["success_rate"], done.returncode), (1, 3), done.text)
+        found = {o["subject"] or o["kind"]: o for o in run["conclusion"]["obligations"]}
+        for limit in ("success_rate>90%", "p50<30s"):
+            self.assertEqual(found[f"--require {limit}"]["state"], "unknown")
+        if run["verdict"]["valid"]:
+            self.assertEqual(found["--require success_rate>5%"]["state"], "proven")
+            self.assertRegex(found["advisory"]["text"], r"^overloaded: .* only \d+ % of the rate")
 
     def test_a_table_begins_with_its_main_fact(self):
         table = ["table", "--scenarios", "contended", "--locks", "memory/lock", "--repeats", "1"]
         for load, pattern in ((APART, r"Nothing contended; it is unknown .* \(PASS"),
-                              (OVERLOADED, r"overloaded: only \d+ % .*; the lock held \(PASS with")):
+                              (OVERLOADED, r"overloaded: .*\d+ % .*; the lock held \(PASS with")):
             text, conclusion = self.screen(*table, *load, "--brief")
             if conclusion["exit_status"] == 0:
                 self.assertRegex(text, pattern)

@@ -59,6 +59,17 @@ TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
   EXPECT_THAT(verdict_on(pausing.r).headline(), HasSubstr("no attempt was granted for 2.9 s"));
 }
 
+TEST(verdict_outputs, a_long_stall_of_lockmark_is_named_instead_of_a_busy_machine) {
+  run::sample_run s;
+  s.r.marks.push_back({1, 3, "stood_still", "lockmark stalled"});
+  json content = run::to_json(s.r);
+  content["verdict"]["bound"] = ">=";
+  content["verdict"]["noise"] = {{"source", "host"}, {"changes_answer", true}};
+  EXPECT_THAT(row_of({"one", content}).verdict().answer(), HasSubstr("or stalled for 3.0 s"));
+  content["marks"] = json::array();
+  EXPECT_THAT(row_of({"one", content}).verdict().answer(), HasSubstr("this machine was busy"));
+}
+
 TEST(verdict_outputs, a_run_without_a_grant_does_not_pass) {
   auto content = run::to_json(run::sample_run().r);
   content["counts"]["granted"] = 0;
