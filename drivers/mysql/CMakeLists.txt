@@ -2,7 +2,7 @@
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   pkg_check_modules(mysql_client REQUIRED IMPORTED_TARGET libmariadb)
   set(client connection/client.cpp connection/client_mariadb.cpp connection/library_version.cpp
-    connection/limits.cpp connection/tls_mariadb.cpp)
+    connection/limits.cpp connection/tls_mariadb.cpp connection/tls_offer.cpp)
 elseif(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
   pkg_check_modules(mysql_client REQUIRED IMPORTED_TARGET mysqlclient)
   set(client connection/client.cpp connection/client_mysql.cpp connection/library_version.cpp

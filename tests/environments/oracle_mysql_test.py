@@ -46,6 +46,13 @@ class OnMySql(Case):
 
 
 class Quick(OnMySql):
+    def test_a_first_login_without_tls_encrypts_the_password(self):
+        # The server has no cached hash yet, and refuses a password that is sent as it is.
+        for query in ("", "?sslmode=prefer"):
+            with self.subTest(query), Servers(MYSQL) as mysql:
+                done = self.call("run", "small.yaml", "--on", mysql.url + query)
+                self.assert_passed_or_noisy(done)
+
     def test_deadlocks_and_semi_synchronous_replication_are_recorded(self):
         mysql = self.enterContext(Servers(MYSQL))
         sql(mysql, "mysql", "INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'; "

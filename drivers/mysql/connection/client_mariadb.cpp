@@ -23,6 +23,7 @@ default-libmysqlclient-dev), or configure with -DLOCKMARK_MYSQL_CLIENT=mysql for
 #include "drivers/mysql/connection/library_version.hpp"
 #include "drivers/mysql/connection/limits.hpp"
 #include "drivers/mysql/connection/tls_mariadb.hpp"
+#include "drivers/mysql/connection/tls_offer.hpp"
 #include "harness/async/fd_watch.hpp"
 #include "harness/base/process.hpp"
 
@@ -88,6 +89,7 @@ struct mariadb_state final : client_state {
   int refused = 0;  // what the query's call returned
   int wanted = 0;   // events that the library waits for; 0: its call has ended
   bool with_tls = false;
+  bool awaits_tls_offer = false;  // the library does not continue until the greeting has arrived
   host_argument host_text;
   mariadb_tls tls;
   std::string tls_error;  // set if lockmark ended the login
@@ -196,7 +198,7 @@ awaited client::log_in(const endpoint& where, const std::string& address,
   const std::string name = s.host;
   s.host = s.host_text.start_with(where.is_unix_socket() ? name : address, name);
   s.with_tls = where.tls.on || where.tls.preferred;
-  s.tls.configure(*s.library, where.tls, name);
+  s.tls.configure(*s.library, where.tls, name, where.tls.on || !where.is_unix_socket());
   set_limits(*s.library, where.tls.on && where.tls.verify);
   s.now = client_state::call::log_in;
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows it finds, even unchanged ones, as in Java's
@@ -210,6 +212,7 @@ awaited client::log_in(const endpoint& where, const std::string& address,
   if (s.wanted != 0 && socket() >= 0) {
     s.host_text.switch_to_name();
     if (s.with_tls) limit_blocking_reads(socket());
+    s.awaits_tls_offer = s.with_tls && !where.tls.on && s.library->server_capabilities == 0;
   }
   return s.need();
 }
@@ -233,6 +236,16 @@ awaited client::fetch() {
 
 awaited client::go_on(unsigned events) {
   mariadb_state& s = own(*state_);
+  if (s.awaits_tls_offer) {
+    const tls_offer offer = peek_tls_offer(socket());
+    if (offer == tls_offer::nothing_yet) return {.over = false, .events = fd_watch::readable};
+    if (offer == tls_offer::incomplete)
+      return {.over = false, .at_most = std::chrono::milliseconds{1}};
+    s.awaits_tls_offer = false;
+    s.with_tls = offer == tls_offer::present;
+    if (!s.with_tls) s.tls.turn_off();
+    events = events_of(s.wanted);
+  }
   s.step(happened_of(events));
   return s.need();
 }

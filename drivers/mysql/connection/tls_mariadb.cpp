@@ -45,7 +45,8 @@ X509_STORE* system_authorities() {
 
 }  // namespace
 
-void mariadb_tls::configure(MYSQL& library, const config::tls_access& tls, std::string host) {
+void mariadb_tls::configure(MYSQL& library, const config::tls_access& tls, std::string host,
+                            bool is_required) {
   if (!tls.on && !tls.preferred) {
     // Version 3.4 verifies by default, which turns TLS on.
     set_switch(library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, false);
@@ -64,7 +65,17 @@ void mariadb_tls::configure(MYSQL& library, const config::tls_access& tls, std::
   supplies_trust_ = tls.ca.empty() && library_uses_same_openssl();
   if (supplies_trust_) mysql_options(&library, MYSQL_OPT_SSL_CAPATH, "/dev/null");
   watch_sessions();
-  set_checks(tls.on);
+  set_checks(is_required);
+}
+
+void mariadb_tls::turn_off() {
+  // Each of these files would turn TLS on again.
+  for (const mysql_option file :
+       {MYSQL_OPT_SSL_CA, MYSQL_OPT_SSL_CAPATH, MYSQL_OPT_SSL_CERT, MYSQL_OPT_SSL_KEY}) {
+    mysql_options(library_, file, nullptr);
+  }
+  set_switch(*library_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, false);
+  set_switch(*library_, MYSQL_OPT_SSL_ENFORCE, false);
 }
 
 int mariadb_tls::step(const std::function<int()>& call, int happened) {

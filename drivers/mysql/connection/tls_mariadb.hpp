@@ -7,6 +7,10 @@
 //   3. No other check is made.
 //   4. The handshake does not block the event loop.
 //   5. The system's CA certificates are parsed at most once per process.
+//
+// The library must not fall back to plain text by itself: caching_sha2_password would still take
+// the connection for an encrypted one, and send the password as it is. If TLS is only preferred,
+// the library is told to require it, and the caller uses turn_off() for a server without TLS.
 #pragma once
 
 #include <mysql.h>
@@ -24,7 +28,9 @@ namespace lockmark::mysql {
 class mariadb_tls {
  public:
   // Call this before the login starts. Throws usage_error if the library cannot do what is asked.
-  void configure(MYSQL& library, const config::tls_access& tls, std::string host);
+  void configure(MYSQL& library, const config::tls_access& tls, std::string host, bool is_required);
+  // Call this before the library reads the server's greeting.
+  void turn_off();
 
   // Makes one step of the login with `call`, which returns the MYSQL_WAIT_* events that the library
   // waits for next, or 0 at the end. If the last step stopped inside the handshake, continues that
