@@ -190,14 +190,14 @@ class Quick(Settings):
     def test_postgres_counts_are_complete(self):
         servers = self.enterContext(Servers("postgres?deadlock_timeout=20ms"))
         done, [run] = self.run_unstalled("transfer", "--on", servers.url, "--lock",
-                                         "postgres/for_update", "--keys", "uniform(4)", *SHORT)
+                                         "postgres/for_update", "--keys", "uniform(4)",
+                                         "--set", "load.burst=64", "--wait", "60s")
         wait_for(lambda: not sql(servers, "postgres", "SELECT 1 FROM pg_stat_activity "
                                  "WHERE usename = 'lockmark'"), "the sessions' end")
         counted = int(sql(servers, "postgres", "SELECT sum(deadlocks) FROM pg_stat_database"))
         self.assertGreater(counted, 0)
-        # Each client may have had one attempt that began outside the measurement.
-        clients = run["run"]["instances"] * run["run"]["clients_per_instance"]
-        self.assertIn(counted - run["deadlocks"]["aborted_attempts"], range(clients + 1), done.text)
+        # A burst has no attempts outside the measurement.
+        self.assertEqual(run["deadlocks"]["aborted_attempts"], counted, done.text)
         self.assertEqual(run["cost_per_acquire"]["server"]["deadlocks"], counted)
 
     def test_doctor_warns_of_writes_that_a_statement_log_refuses(self):
