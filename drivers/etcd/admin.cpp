@@ -20,8 +20,8 @@
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
 #include "drivers/etcd/inspection/sampler.hpp"
-#include "harness/base/run_id.hpp"
 #include "harness/base/quota_baseline.hpp"
+#include "harness/base/run_id.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::etcd {

@@ -176,7 +176,7 @@ class accountant {
   bool book_dead_processes(std::optional<cause>& outage, double& unused_wait_ns) {
     const std::size_t before = account_.causes.size();
     const double all_ns = left_.total();
-    for (auto [why, covers_gap] : find_dead_processes(r_, waits_)) {
+    for (const auto& [why, covers_gap] : find_dead_processes(r_, waits_)) {
       const bool is_outage = outage && covers_gap;
       if (!is_outage && is_negligible(why.ns, all_ns)) continue;
       double ns = take_calls(why.ns);

@@ -12,12 +12,13 @@ from support import ROOT, Case, Servers, main  # noqa: E402
 
 CLIENT = ["--client", "late_lock.py"]
 ON_AGENTS = [ROOT / "tests/agents/isolated_agents", "2"]
-# Each holder takes the key again at once. If the load stopped, every waiter would get its turn.
+# If the load stopped, every waiter would get its turn. While it continues, `wait` has room for
+# fewer than two holds per client, so a sixth of them time out even if the key is passed at random.
 UNFAIR = """
-load: {instances: 2, clients: 8}
+load: {instances: 2, clients: 48}
 keys: one
-hold: 50ms
-wait: 2s
+hold: 20ms
+wait: 3500ms
 retry: jittered(100ms, 200ms)
 stop: {duration: 300ms}
 """
