@@ -37,7 +37,8 @@ set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
 # MySQL's own cannot be held.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   lockmark_test(mysql_hostile_test
-    SOURCES connection/hostile_test.cpp connection/proxy_test.cpp ${fake_server} USES lm_mysql
+    SOURCES connection/hostile_test.cpp connection/proxy_test.cpp connection/tls_offer_test.cpp
+      ${fake_server} USES lm_mysql
     LABELS unit)
 endif()
 lockmark_test(mysql_server_test
