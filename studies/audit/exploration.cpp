@@ -208,10 +208,11 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
   const bool b_holds = is_behind_b(in);
   step faulted = is_try(in) ? try_once(A) : wait(A, wait_under(s, in, what));
   if (b_holds) append(planned, {take(B), keep(B)});
-  // A renewal that only claims success must promise clearly more than the first lease.
+  // A renewal that only claims success must promise clearly more than the first lease, which etcd
+  // revokes up to 500 ms late.
   const bool checks_extension = in == phase::renew && !s.renews_itself && is_undelivered(what);
   if (in == phase::renew || in == phase::release) {
-    append(planned, {take(A), sleep(checks_extension ? s.lease * 3 / 10 : 50ms)});
+    append(planned, {take(A), sleep(checks_extension ? s.lease * 6 / 10 : 50ms)});
     faulted = in == phase::renew ? renew(A) : release(A);
   }
   if (at.follows_release) append(planned, {std::exchange(faulted, release(B)), sleep()});
