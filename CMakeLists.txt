@@ -85,13 +85,7 @@ include(deploy/package/libraries.cmake)
 include(deploy/package/static.cmake)
 
 foreach(folder IN ITEMS
-    harness/base harness/templates
-    harness/time harness/stats harness/check harness/waits
-    harness/config harness/trace harness/pace
-    harness/async harness/stored harness/verdict
-    harness/housekeeping harness/doctor
-    harness/faults harness/measure harness/load harness/result harness/run harness/participants
-    harness/agents harness/report harness/effects harness/limits harness/metrics
+    harness/base harness/job harness/measure harness/analysis harness/engine harness/output
     workloads deploy/local deploy/inject drivers runner studies program)
   add_subdirectory(${folder})
 endforeach()

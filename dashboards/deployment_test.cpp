@@ -13,7 +13,7 @@
 #include <set>
 #include <sstream>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::dashboards {
 namespace {
@@ -207,7 +207,7 @@ std::vector<std::string> documented_urls() {
   return urls;
 }
 
-std::string name_of(const config::host_port& h) {
+std::string name_of(const host_port& h) {
   return fmt::format("{}:{}", h.host, h.port);
 }
 
@@ -215,7 +215,7 @@ std::vector<std::string> complaints_about_url(const std::string& url, const publ
   const auto t = config::parse_target(url);
   if (!t) return {t.error().sentence};
   std::vector<std::string> found;
-  for (const config::host_port& h : t->hosts) {
+  for (const host_port& h : t->hosts) {
     if (!ports.outside.contains(name_of(h))) {
       found.push_back(fmt::format("{} is not published", name_of(h)));
     }

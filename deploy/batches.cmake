@@ -31,7 +31,7 @@ set_property(GLOBAL APPEND PROPERTY JOB_POOLS lm_large_batches=${lm_cores})
 # folders form one more batch. If a batch outgrows lm_batch_memory_mib, split it here.
 set(lm_batch_folders_O2 "drivers|workloads")
 set(lm_batch_folders_Og
-  "drivers|workloads|deploy|harness/agents" "harness" "program|runner|studies/audit")
+  "drivers|workloads|deploy|harness/engine/agents" "harness" "program|runner|studies/audit")
 
 # Sets `result` to the name of the batch for a library's sources of this optimization level.
 function(batch_name result library level)

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/scheme.hpp"
-#include "harness/features.hpp"
+#include "harness/api/features.hpp"
+#include "harness/job/target/scheme.hpp"
 
 namespace lockmark {
 

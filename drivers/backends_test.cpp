@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "deploy/local/servers.hpp"
+#include "harness/api/driver.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark {
 namespace {

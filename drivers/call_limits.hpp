@@ -1,4 +1,4 @@
-// The deadline rule of harness/driver.hpp. Every driver's connection layer gets its time limits
+// The deadline rule of harness/api/driver.hpp. Every driver's connection layer gets its time limits
 // from here, and does not compute any of its own from a request.
 //
 //   call starts                 deadline
@@ -11,7 +11,7 @@
 #include <chrono>
 #include <string_view>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/async/resolver.hpp"
+#include "harness/base/async/resolver.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark {
@@ -26,7 +26,7 @@ std::string role_key(const server_sample& sample) {
 
 }  // namespace
 
-cluster_watch::cluster_watch(loop& l, std::vector<config::host_port> hosts, server_sampler& sampler,
+cluster_watch::cluster_watch(loop& l, std::vector<host_port> hosts, server_sampler& sampler,
                              cluster_rules rules)
     : loop_(l),
       hosts_(std::move(hosts)),
@@ -102,7 +102,7 @@ task<void> cluster_watch::close() {
 }
 
 task<void> cluster_watch::sample_address(round& r, sample_request request) {
-  config::host_port at = hosts_[request.host];
+  host_port at = hosts_[request.host];
   if (!request.address.empty()) at.host = request.address;
   unsigned failures = 0;
   for (unsigned n = 0; n < r.connections && !closing_; ++n) {
@@ -124,7 +124,7 @@ task<void> cluster_watch::sample_address(round& r, sample_request request) {
       found.may_retry = false;
     }
     found.host = request.host;
-    found.address = config::to_string(at);
+    found.address = lockmark::to_string(at);
     if (found.failure.empty() && request.in_survey) {
       slowest_ = std::max(slowest_, loop_.now() - began);
     }
@@ -145,7 +145,7 @@ task<void> cluster_watch::sample_host(round& r, std::size_t host) {
   if (found.error) {
     server_sample failed;
     failed.host = host;
-    failed.address = config::to_string(hosts_[host]);
+    failed.address = lockmark::to_string(hosts_[host]);
     failed.failure = fmt::format("{}: {}", failed.address, found.error.message());
     r.samples.push_back(std::move(failed));
     co_return;

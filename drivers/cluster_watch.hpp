@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "drivers/server_sample.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/config/target.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark {
 
@@ -49,7 +49,7 @@ class server_sampler {
 class cluster_watch {
  public:
   // `sampler` must outlive this. Opens no connection.
-  cluster_watch(loop& l, std::vector<config::host_port> hosts, server_sampler& sampler,
+  cluster_watch(loop& l, std::vector<host_port> hosts, server_sampler& sampler,
                 cluster_rules rules);
 
   // A thorough inspection throws no_server if no server answers.
@@ -84,7 +84,7 @@ class cluster_watch {
   void note_primary(const std::vector<server_sample>& samples);
 
   loop& loop_;
-  const std::vector<config::host_port> hosts_;
+  const std::vector<host_port> hosts_;
   server_sampler& sampler_;
   const cluster_rules rules_;
   scope background_;

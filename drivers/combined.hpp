@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark {
 

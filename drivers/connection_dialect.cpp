@@ -6,7 +6,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/config/scheme.hpp"
+#include "harness/job/target/scheme.hpp"
 
 namespace lockmark::connection_string {
 namespace {
@@ -116,7 +116,7 @@ void draft::read(const parameter& p, std::string_view harmless) {
     assign(*field, p);
     std::erase_if(query, [](const auto& entry) { return entry.second.empty(); });
   } else if (p.is("host hostname server datasource address networkaddress")) {
-    for (const config::host_port& h : split_hosts(p.value)) host_parameters.push_back(h);
+    for (const host_port& h : split_hosts(p.value)) host_parameters.push_back(h);
   } else if (p.is("prefix keyprefix channelprefix namespace")) {
     throw usage_error("has the parameter '{}'; remove it and use --set prefix=PREFIX", p.name);
   } else if (p.is("persistsecurityinfo") || (p.is(unused_security_switches) && !p.enabled()) ||
@@ -136,8 +136,8 @@ void draft::read(const parameter& p, std::string_view harmless) {
   }
 }
 
-std::vector<config::host_port> draft::servers() const {
-  std::vector<config::host_port> all = host_parameters.empty() ? hosts : host_parameters;
+std::vector<host_port> draft::servers() const {
+  std::vector<host_port> all = host_parameters.empty() ? hosts : host_parameters;
   if (!socket.empty()) {
     if (!socket.starts_with('/')) throw usage_error("has a socket path that is not absolute");
     all = {{socket, 0}};
@@ -194,7 +194,7 @@ config::url draft::to_url() const {
                   .hosts = servers(),
                   .path = path,
                   .query = {query.begin(), query.end()}};
-  for (const config::host_port& h : url.hosts) refuse_embedded_password(h.host);
+  for (const host_port& h : url.hosts) refuse_embedded_password(h.host);
   refuse_embedded_password(path);
   for (const auto& [name, value] : query) {
     if (!names_a_secret(name)) refuse_embedded_password(value);

@@ -21,7 +21,7 @@ struct draft {
   // one of the keys in `harmless` or only tunes a client. Refuses everything else.
   void read(const parameter& p, std::string_view harmless);
   // The hosts after the host, port and socket parameters. A port may still be 0.
-  std::vector<config::host_port> servers() const;
+  std::vector<host_port> servers() const;
   // Whether a certificate, key or server name is given.
   bool has_certificates() const;
   // Writes the TLS level into the query. `by_default` applies if no parameter has decided.
@@ -34,10 +34,10 @@ struct draft {
   std::string scheme;
   std::string user;
   std::string password;
-  std::vector<config::host_port> hosts;
-  std::vector<config::host_port> host_parameters;  // replace `hosts`
-  std::string socket;                              // replaces both
-  std::string ports;                               // one for all hosts, or one for each
+  std::vector<host_port> hosts;
+  std::vector<host_port> host_parameters;  // replace `hosts`
+  std::string socket;                      // replaces both
+  std::string ports;                       // one for all hosts, or one for each
   std::string path;
   std::map<std::string, std::string> query;
   tls_request tls;

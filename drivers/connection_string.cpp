@@ -10,9 +10,9 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/config/scheme.hpp"
-#include "harness/config/target_reader.hpp"
+#include "harness/job/target/proxied.hpp"
+#include "harness/job/target/scheme.hpp"
+#include "harness/job/target/target_reader.hpp"
 
 namespace lockmark::connection_string {
 namespace {
@@ -69,7 +69,7 @@ std::optional<dialect> only_backend(const Test& test) {
   return *std::ranges::find_if(all, test);
 }
 
-std::vector<config::host_port> servers_in(const parts& given) {
+std::vector<host_port> servers_in(const parts& given) {
   draft addresses("", given);
   for (const parameter& p : given.parameters) {
     if (p.is("host server datasource port")) addresses.read(p, "");
@@ -80,7 +80,7 @@ std::vector<config::host_port> servers_in(const parts& given) {
 std::optional<dialect> backend_by_address(const parts& given) {
   const auto servers = servers_in(given);
   return only_backend([&](const dialect& d) {
-    return std::ranges::any_of(servers, [&](const config::host_port& h) {
+    return std::ranges::any_of(servers, [&](const host_port& h) {
       return matches_any(d.ports, std::to_string(h.port)) ||
              (h.is_unix_socket() && matches_any(d.socket_paths, lower_case(h.host)));
     });

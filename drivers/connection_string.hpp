@@ -1,6 +1,6 @@
 // Translates the connection strings of other clients and frameworks into lockmark's target URLs
-// (harness/config/target.hpp). The program does this once, so drivers, proxies, agents and external
-// clients see only those URLs. Opens no connection.
+// (harness/job/target/target.hpp). The program does this once, so drivers, proxies, agents and
+// external clients see only those URLs. Opens no connection.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::connection_string {
 

@@ -152,8 +152,8 @@ std::vector<parameter> split_pairs(std::string_view text, char separator) {
   return all;
 }
 
-std::vector<config::host_port> split_hosts(std::string_view text) {
-  std::vector<config::host_port> hosts;
+std::vector<host_port> split_hosts(std::string_view text) {
+  std::vector<host_port> hosts;
   for (const std::string_view piece : split(text, ',')) {
     const std::string one(trimmed(piece));
     in6_addr address{};

@@ -1,5 +1,5 @@
-// The parts of a connection string, not yet interpreted. harness/config/url.hpp splits URLs, and
-// this file adds lists of URLs and name=value lists. Malformed text throws usage_error, whose
+// The parts of a connection string, not yet interpreted. harness/job/target/url.hpp splits URLs,
+// and this file adds lists of URLs and name=value lists. Malformed text throws usage_error, whose
 // message continues "the target ..." and quotes no value.
 #pragma once
 
@@ -11,7 +11,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/url.hpp"
+#include "harness/job/target/url.hpp"
 
 namespace lockmark::connection_string {
 
@@ -44,8 +44,8 @@ struct parts {
   std::string user{};
   std::string password{};
   bool login_has_colon = false;
-  std::vector<config::host_port> hosts{};  // port 0: not given
-  std::string path{};                      // without the leading slash
+  std::vector<host_port> hosts{};  // port 0: not given
+  std::string path{};              // without the leading slash
   std::vector<parameter> parameters{};
   bool is_url = false;
 
@@ -61,7 +61,7 @@ char pair_separator(std::string_view text);
 std::vector<parameter> split_pairs(std::string_view text, char separator);
 
 // Comma-separated host[:port], IPv6 addresses and absolute paths of sockets.
-std::vector<config::host_port> split_hosts(std::string_view text);
+std::vector<host_port> split_hosts(std::string_view text);
 std::uint16_t port_number(std::string_view text);
 
 }  // namespace lockmark::connection_string

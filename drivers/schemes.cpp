@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "drivers/backends.hpp"
-#include "harness/config/scheme.hpp"
+#include "harness/job/target/scheme.hpp"
 
 namespace lockmark::config {
 namespace {

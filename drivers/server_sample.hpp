@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark {
 

@@ -42,5 +42,5 @@ lockmark_fuzz(report_fuzz SOURCES commands/report/report_fuzz.cpp
   FUZZES lm_report lm_fault_matrix lm_table LONGEST 60)
 if(TARGET report_fuzz)
   target_compile_definitions(report_fuzz PRIVATE
-    LOCKMARK_RUN_JSON="${PROJECT_SOURCE_DIR}/harness/report/rows/sample_run.json")
+    LOCKMARK_RUN_JSON="${PROJECT_SOURCE_DIR}/harness/output/rows/sample_run.json")
 endif()

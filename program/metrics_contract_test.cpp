@@ -10,8 +10,8 @@
 #include <set>
 #include <sstream>
 
-#include "harness/metrics/families.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/output/metrics/families.hpp"
 #include "program/testing/sample_results.hpp"
 
 namespace lockmark::metrics {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "runner/agents/agents.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/console/progress.hpp"

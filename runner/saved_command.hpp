@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "harness/base/files.hpp"
-#include "harness/report/output.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/context.hpp"
 
 namespace lockmark::cli {

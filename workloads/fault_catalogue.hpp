@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/features.hpp"
+#include "harness/api/features.hpp"
 
 namespace lockmark::workloads {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "harness/workload.hpp"
+#include "harness/api/workload.hpp"
 
 namespace lockmark::workloads {
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "harness/base/errors.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::inject {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/faults/kind.hpp"
+#include "harness/job/faults/kind.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::inject {
 

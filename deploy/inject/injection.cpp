@@ -9,9 +9,9 @@
 #include "deploy/local/fail_over.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/shell.hpp"
+#include "harness/api/driver.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark::inject {
 namespace {

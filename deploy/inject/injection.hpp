@@ -8,9 +8,9 @@
 #include "deploy/inject/network.hpp"
 #include "deploy/inject/server_links.hpp"
 #include "deploy/local/cluster.hpp"
-#include "harness/faults/kind.hpp"
-#include "harness/faults/participant_control.hpp"
-#include "harness/faults/side_thread.hpp"
+#include "harness/job/faults/kind.hpp"
+#include "harness/job/faults/participant_control.hpp"
+#include "harness/job/faults/side_thread.hpp"
 
 namespace lockmark::inject {
 

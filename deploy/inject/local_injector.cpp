@@ -7,8 +7,8 @@
 
 #include "deploy/local/roles.hpp"
 #include "deploy/local/versions.hpp"
+#include "harness/api/driver.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark::inject {
 namespace {
@@ -19,7 +19,7 @@ using faults::fault_plan;
 
 // Clients reach a proxy by TCP, where servers apply other login rules than on a Unix socket.
 void check_proxies_can_reach(const config::target& target) {
-  if (std::ranges::any_of(target.hosts, &config::host_port::is_unix_socket)) {
+  if (std::ranges::any_of(target.hosts, &host_port::is_unix_socket)) {
     throw usage_error(
         "rtt and network faults need a TCP target, not a Unix socket; use the server's host and "
         "port");
@@ -42,7 +42,7 @@ local_injector::local_injector(environment where, const std::vector<fault_plan>&
       servers_.push_back({s.name, {"127.0.0.1", port}});
     }
   } else if (target) {
-    const auto add = [this](const config::host_port& h) {
+    const auto add = [this](const host_port& h) {
       servers_.push_back({fmt::format("{}:{}", h.host, h.port), h});
     };
     std::ranges::for_each(target->hosts, add);

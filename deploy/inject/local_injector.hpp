@@ -34,7 +34,7 @@
 
 #include "deploy/inject/fault_needs.hpp"
 #include "deploy/inject/injection.hpp"
-#include "harness/faults/injector.hpp"
+#include "harness/job/faults/injector.hpp"
 
 namespace lockmark::inject {
 

@@ -11,8 +11,8 @@
 #include "deploy/inject/testing/injector_fixture.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/shell.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::inject {
 namespace {

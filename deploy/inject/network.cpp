@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "harness/faults/proxy/detour.hpp"
+#include "harness/job/faults/proxy/detour.hpp"
 
 namespace lockmark::inject {
 
@@ -31,7 +31,7 @@ std::string network::url_of(const std::string& url, std::uint32_t participant) c
 std::string network::with_server_addresses(std::string text) const {
   for (const one& each : links_) {
     const std::string proxy = fmt::format("127.0.0.1:{}", each.port);
-    const std::string server = config::to_string(servers_[each.server].address);
+    const std::string server = lockmark::to_string(servers_[each.server].address);
     for (auto at = text.find(proxy); at != text.npos; at = text.find(proxy, at + server.size()))
       text.replace(at, proxy.size(), server);
   }

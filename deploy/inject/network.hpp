@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "deploy/inject/partition.hpp"
-#include "harness/faults/proxy/process.hpp"
+#include "harness/job/faults/proxy/process.hpp"
 
 namespace lockmark::inject {
 
 struct known_server {
   std::string name;
-  config::host_port address;  // as reached from here
+  host_port address;  // as reached from here
 };
 
 class network {

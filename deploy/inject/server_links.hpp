@@ -8,7 +8,7 @@
 
 #include "deploy/inject/partition.hpp"
 #include "deploy/local/topology.hpp"
-#include "harness/faults/proxy/process.hpp"
+#include "harness/job/faults/proxy/process.hpp"
 
 namespace lockmark::inject {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "deploy/local/record.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::local {
 

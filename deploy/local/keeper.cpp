@@ -19,7 +19,7 @@
 #include "deploy/local/error.hpp"
 #include "deploy/local/keeper_process.hpp"
 #include "deploy/local/server_settings.hpp"
-#include "harness/base/syscalls.hpp"
+#include "harness/base/process/syscalls.hpp"
 
 namespace lockmark::local {
 namespace {

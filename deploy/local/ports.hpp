@@ -14,7 +14,7 @@
 #include <optional>
 #include <string_view>
 
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::local {
 

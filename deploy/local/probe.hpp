@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::local {
 

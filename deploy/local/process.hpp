@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/base/child_process.hpp"
-#include "harness/base/process.hpp"
-#include "harness/time/clock.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/process/child_process.hpp"
+#include "harness/base/process/process.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::local {
 

@@ -1,12 +1,12 @@
 // The settings of servers: their files and command lines, from the templates of this folder
-// (*.mustache, see harness/templates/fill.hpp).
+// (*.mustache, see harness/base/templates/fill.hpp).
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "harness/templates/fill.hpp"
+#include "harness/base/templates/fill.hpp"
 
 namespace lockmark::local {
 

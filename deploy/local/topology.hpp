@@ -16,7 +16,7 @@
 #include "deploy/local/probe.hpp"
 #include "deploy/local/process.hpp"
 #include "deploy/local/record.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::local {
 

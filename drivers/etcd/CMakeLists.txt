@@ -1,7 +1,7 @@
 find_library(NGHTTP2 nghttp2 REQUIRED)
 find_path(NGHTTP2_INCLUDE nghttp2/nghttp2.h REQUIRED)
-# Not its lite library: gRPC, of harness/agents, brings the whole one, and one program must not
-# have both.
+# Not its lite library: gRPC, of harness/engine/agents, brings the whole one, and one program must
+# not have both.
 find_library(PROTOBUF protobuf REQUIRED)
 find_program(PROTOC protoc REQUIRED)
 

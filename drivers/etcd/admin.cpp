@@ -20,9 +20,9 @@
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
 #include "drivers/etcd/inspection/sampler.hpp"
+#include "harness/api/server_admin.hpp"
 #include "harness/base/quota_baseline.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/server_admin.hpp"
 
 namespace lockmark::etcd {
 namespace {

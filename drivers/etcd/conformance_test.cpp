@@ -5,13 +5,13 @@
 #include "deploy/local/versions.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/inspection/metrics_page.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::etcd {
 namespace {
 
 task<void> add_elections(loop& l, const servers& where, double& all) {
-  for (const config::host_port& member : where.hosts) {
+  for (const host_port& member : where.hosts) {
     transport wire{l, where.secure_http1};
     const metrics_page page =
         co_await fetch_metrics(l, wire, member, l.now() + std::chrono::seconds(10));

@@ -3,16 +3,16 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/config/scheme.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/proxied.hpp"
+#include "harness/job/target/scheme.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 
 void check_adapter_access(std::string_view lock, const std::string& url, bool has_tls) {
   const auto server = config::parse_target(url);
   if (!server) return;
-  if (std::ranges::any_of(server->hosts, &config::host_port::is_unix_socket)) {
+  if (std::ranges::any_of(server->hosts, &host_port::is_unix_socket)) {
     throw usage_error("{}: the adapter cannot use a Unix socket; specify a host and a port", lock);
   }
   auto parameters = server->client_parameters;

@@ -5,11 +5,11 @@
 #include <chrono>
 #include <memory>
 
-#include "harness/async/scope.hpp"
-#include "harness/async/tls.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/tls.hpp"
 #include "harness/base/errors.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/config/scheme.hpp"
+#include "harness/job/target/proxied.hpp"
+#include "harness/job/target/scheme.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -29,7 +29,7 @@ std::shared_ptr<const tls_context> context_for(const config::target& t) {
   }
 }
 
-task<void> try_handshake(loop& l, std::shared_ptr<const tls_context> context, config::host_port at,
+task<void> try_handshake(loop& l, std::shared_ptr<const tls_context> context, host_port at,
                          std::error_code& error) {
   tls_stream stream(l, std::move(context));
   const time_point deadline = l.now() + handshake_within;
@@ -55,7 +55,7 @@ task<std::vector<std::string>> check_certificate_names(loop& l, config::target s
   for (std::size_t i = 0; i < errors.size(); ++i) {
     const std::string host = to_string(config::server_behind(servers, servers.hosts[i]));
     const std::string problem = errors[i].message();
-    if (problem.find(config::other_name_advice) != std::string::npos) {
+    if (problem.find(other_name_advice) != std::string::npos) {
       throw usage_error("{}: {}", host, problem);
     }
     if (errors[i] != std::errc::timed_out) continue;

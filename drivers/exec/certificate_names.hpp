@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/async/loop.hpp"
-#include "harness/config/target.hpp"
+#include "harness/base/async/loop.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 

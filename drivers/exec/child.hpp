@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/child_process.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/process/child_process.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::exec {
 

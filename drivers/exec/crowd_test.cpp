@@ -6,8 +6,8 @@
 #include <atomic>
 
 #include "drivers/exec/testing/duel.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::exec {
 namespace {

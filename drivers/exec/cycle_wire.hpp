@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "harness/cycle_session.hpp"
+#include "harness/api/cycle_session.hpp"
 
 namespace lockmark::exec {
 

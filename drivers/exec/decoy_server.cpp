@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/proxied.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::exec {
 

@@ -9,9 +9,9 @@
 #include <optional>
 
 #include "drivers/connection_dialect.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/config/target.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/unique_fd.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 
@@ -37,7 +37,7 @@ class decoy_server {
   loop& loop_;
   connection_string::dialect backend_;
   unique_fd listener_;
-  config::host_port address_;
+  host_port address_;
   fd_watch* waiting_ = nullptr;
   bool is_stopped_ = false;
   std::optional<bool> asked_for_tls_;

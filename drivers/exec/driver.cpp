@@ -15,12 +15,12 @@
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
-#include "harness/async/credentials.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/base/interrupts.hpp"
+#include "harness/base/async/credentials.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/process/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
-#include "harness/config/option_secrets.hpp"
+#include "harness/job/option_secrets.hpp"
 
 namespace lockmark::exec {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::exec {
 

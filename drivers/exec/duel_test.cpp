@@ -7,8 +7,8 @@
 #include <array>
 #include <stdexcept>
 
-#include "harness/async/scope.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/time/clock.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::exec {

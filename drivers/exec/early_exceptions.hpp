@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::exec {
 

@@ -16,7 +16,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
 #include "harness/base/words.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 namespace {

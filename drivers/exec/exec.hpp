@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "drivers/exec/sources/adapter_files.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::exec {
 

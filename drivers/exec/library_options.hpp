@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::exec {
 

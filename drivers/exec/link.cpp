@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "drivers/exec/adapter_output.hpp"
-#include "harness/base/interrupts.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/interrupts.hpp"
+#include "harness/base/process/process.hpp"
 #include "harness/base/redact.hpp"
 
 namespace lockmark::exec {

@@ -19,9 +19,9 @@
 #include "drivers/exec/adapter_log.hpp"
 #include "drivers/exec/child.hpp"
 #include "drivers/exec/wire.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::exec {
 

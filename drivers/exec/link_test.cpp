@@ -12,8 +12,8 @@
 #include <fstream>
 
 #include "drivers/exec/driver.hpp"
-#include "harness/base/process.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/process/process.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::exec {
 namespace {

@@ -6,8 +6,8 @@
 #include <sys/resource.h>
 
 #include "drivers/exec/exec.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/time/clock.hpp"
 
 // Freed memory is really returned, so that memory use can be measured.
 extern "C" const char* __asan_default_options() {

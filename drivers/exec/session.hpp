@@ -8,7 +8,7 @@
 
 #include "drivers/exec/cycles.hpp"
 #include "drivers/exec/link.hpp"
-#include "harness/external_session.hpp"
+#include "harness/api/external_session.hpp"
 
 namespace lockmark::exec {
 

@@ -9,7 +9,7 @@
 #include "drivers/backends.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
-#include "harness/config/proxied.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::exec {
 namespace {

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/target.hpp"
-#include "harness/cycle_session.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/cycle_session.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::faulty {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "tests/conformance/conformance.hpp"
 
 namespace lockmark::faulty {

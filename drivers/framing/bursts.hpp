@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
 
 namespace lockmark::framing {
 

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
 
 namespace lockmark::framing {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
 
 namespace lockmark::framing {
 

@@ -17,8 +17,8 @@
 #include <utility>
 #include <vector>
 
-#include "harness/async/signal.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/signal.hpp"
 
 namespace lockmark::memory {
 

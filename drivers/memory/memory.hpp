@@ -12,7 +12,7 @@
 
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::memory {
 

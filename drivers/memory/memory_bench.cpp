@@ -2,7 +2,7 @@
 #include <benchmark/benchmark.h>
 
 #include "drivers/memory/memory.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark {
 namespace {

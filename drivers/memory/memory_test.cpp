@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "drivers/memory/key_lock.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "tests/conformance/conformance.hpp"
 
 namespace lockmark::memory {

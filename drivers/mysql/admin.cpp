@@ -18,8 +18,8 @@
 #include "drivers/mysql/inspection/sampler.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/inspection/table_lifecycle.hpp"
+#include "harness/api/server_admin.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/server_admin.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -12,7 +12,7 @@
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::mysql {
 namespace {

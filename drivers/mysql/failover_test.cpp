@@ -10,7 +10,7 @@
 #include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::mysql {
 namespace {

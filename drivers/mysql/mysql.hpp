@@ -3,7 +3,7 @@
 
 #include "drivers/mysql/backend.hpp"
 #include "drivers/sql/options.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 

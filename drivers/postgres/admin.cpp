@@ -15,10 +15,10 @@
 #include "drivers/postgres/connection/tables.hpp"
 #include "drivers/postgres/inspection/cleanup.hpp"
 #include "drivers/postgres/inspection/sampler.hpp"
+#include "harness/api/server_admin.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/base/session_override.hpp"
-#include "harness/server_admin.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -10,7 +10,7 @@
 #include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/connection/tables.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 

@@ -204,7 +204,7 @@ void split_socket_files(draft& d) {
   constexpr std::string_view file = "/.s.PGSQL.";
   d.host_parameters = d.servers();
   d.socket.clear();
-  for (config::host_port& h : d.host_parameters) {
+  for (host_port& h : d.host_parameters) {
     const auto at = h.host.rfind(file);
     if (at == h.host.npos) continue;
     h.port = port_number(h.host.substr(at + file.size()));

@@ -19,7 +19,7 @@
 #include "drivers/redis/inspection/independence.hpp"
 #include "drivers/redis/inspection/inspector.hpp"
 #include "drivers/redis/locks/lock_session.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -7,7 +7,7 @@
 #include "drivers/connection_dialect.hpp"
 #include "drivers/redis/backend.hpp"
 #include "harness/base/errors.hpp"
-#include "harness/base/password_command.hpp"
+#include "harness/base/process/password_command.hpp"
 #include "harness/base/url_text.hpp"
 
 namespace lockmark::connection_string {
@@ -138,7 +138,7 @@ draft interpret_redis(const parts& given) {
     if (p.is("sentinelmasterid mastername servicename")) {
       assign(master, p);
     } else if (p.is("addr")) {
-      for (const config::host_port& h : split_hosts(p.value)) d.hosts.push_back(h);
+      for (const host_port& h : split_hosts(p.value)) d.hosts.push_back(h);
     } else if (p.is("db database virtualhost")) {
       d.path = p.value;  // overrides the path in redis-py, go-redis and Lettuce
     } else if (p.is("auth")) {

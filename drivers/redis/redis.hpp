@@ -2,7 +2,7 @@
 #pragma once
 
 #include "drivers/redis/backend.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::redis {
 

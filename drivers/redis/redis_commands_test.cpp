@@ -9,7 +9,7 @@
 
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

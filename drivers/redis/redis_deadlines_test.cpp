@@ -1,4 +1,4 @@
-// The deadline rule of harness/driver.hpp, observed by the commands that arrive at the server.
+// The deadline rule of harness/api/driver.hpp, observed by the commands that arrive at the server.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -11,7 +11,7 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -13,7 +13,7 @@
 #include "drivers/redis/protocol/slot.hpp"
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -4,7 +4,7 @@
 #include <concepts>
 
 #include "drivers/sql/login_time.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::sql {
 

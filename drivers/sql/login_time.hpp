@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::sql {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "harness/api/driver.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/words.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark::sql {
 

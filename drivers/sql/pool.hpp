@@ -14,8 +14,8 @@
 
 #include "drivers/call_limits.hpp"
 #include "drivers/sql/connector.hpp"
-#include "harness/async/lanes.hpp"
-#include "harness/async/wait_queue.hpp"
+#include "harness/base/async/lanes.hpp"
+#include "harness/base/async/wait_queue.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::sql {

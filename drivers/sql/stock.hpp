@@ -1,4 +1,4 @@
-// The columns and statements of harness/resource.hpp, which are the same on every SQL server.
+// The columns and statements of harness/api/resource.hpp, which are the same on every SQL server.
 #pragma once
 
 #include <fmt/format.h>

@@ -13,7 +13,7 @@
 
 #include "drivers/sql/options.hpp"
 #include "drivers/sql/stock.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::sql {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "drivers/sql/connector.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::sql {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <span>
 
-#include "harness/server_work.hpp"
+#include "harness/api/server_work.hpp"
 
 namespace lockmark::sql {
 

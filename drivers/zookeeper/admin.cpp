@@ -14,8 +14,8 @@
 #include "drivers/zookeeper/inspection/inspect.hpp"
 #include "drivers/zookeeper/inspection/preflight.hpp"
 #include "drivers/zookeeper/inspection/sampler.hpp"
+#include "harness/api/server_admin.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/server_admin.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

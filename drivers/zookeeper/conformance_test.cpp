@@ -21,7 +21,7 @@
 #include "drivers/zookeeper/connection/handle.hpp"
 #include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

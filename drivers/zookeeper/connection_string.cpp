@@ -10,7 +10,7 @@ draft interpret_zookeeper(const parts& given) {
   if (d.path.ends_with('/')) d.path.pop_back();
   for (const parameter& p : given.parameters) {
     if (p.is("backup")) {
-      for (const config::host_port& h : split_hosts(p.value)) d.hosts.push_back(h);
+      for (const host_port& h : split_hosts(p.value)) d.hosts.push_back(h);
     } else if (p.is("sasl saslmechanism")) {
       const std::string name = lower_case(p.value);
       d.query["sasl"] = name == "kerberos" ? "gssapi" : name;

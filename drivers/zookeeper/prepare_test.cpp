@@ -120,7 +120,7 @@ task<void> pass_after_one_answer_each(loop& l, message_proxy& between) {
 // Servers that hang up, as they do shortly before they elect a leader, are asked again.
 TEST(driver, asks_an_ensemble_again_that_hangs_up) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    const config::host_port real{"127.0.0.1", server_port()};
+    const host_port real{"127.0.0.1", server_port()};
     message_proxy between{w.here, {real, real}};
     for (const std::size_t which : {0U, 1U}) between.set(which, proxy_mode::drop_replies);
     const auto both = w.driver_for("zookeeper://" + between.address(0) + ',' + between.address(1));

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "drivers/zookeeper/backend.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -1,5 +1,5 @@
 // Lists the members of a struct that a saved JSON document has under the same names.
-// harness/stored/decode.hpp reads and writes such structs.
+// harness/analysis/stored/decode.hpp reads and writes such structs.
 #pragma once
 
 #include <string_view>

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark {
 

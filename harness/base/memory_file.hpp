@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string_view>
 
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark {
 

@@ -1,4 +1,4 @@
-// The thresholds of the noise model; see harness/measure/noise.hpp.
+// The thresholds of the noise model; see harness/measure/host/noise.hpp.
 #pragma once
 
 namespace lockmark::noise {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "harness/base/key_space.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/stats/fairness.hpp"
+#include "harness/base/stats/fairness.hpp"
+#include "harness/job/operations.hpp"
 
 namespace lockmark::run {
 namespace {

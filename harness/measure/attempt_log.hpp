@@ -13,12 +13,12 @@
 #include <unordered_map>
 #include <vector>
 
-#include "harness/check/history.hpp"
-#include "harness/check/key_sample.hpp"
-#include "harness/config/job.hpp"
+#include "harness/base/stats/histogram.hpp"
+#include "harness/job/job.hpp"
+#include "harness/measure/check/history.hpp"
+#include "harness/measure/check/key_sample.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
-#include "harness/stats/histogram.hpp"
 
 namespace lockmark::run {
 

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "harness/check/aftermath.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/external_session.hpp"
-#include "harness/faults/kind.hpp"
+#include "harness/api/external_session.hpp"
+#include "harness/job/faults/kind.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/measure/check/aftermath.hpp"
 
 namespace lockmark::run {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/faults/schedule.hpp"
-#include "harness/faults/theory.hpp"
+#include "harness/job/faults/schedule.hpp"
+#include "harness/job/faults/theory.hpp"
 #include "harness/measure/history_checker.hpp"
 
 namespace lockmark::run {

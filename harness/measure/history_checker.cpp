@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "harness/check/unserved.hpp"
+#include "harness/api/outcome.hpp"
 #include "harness/measure/attempt_log.hpp"
-#include "harness/outcome.hpp"
+#include "harness/measure/check/unserved.hpp"
 
 namespace lockmark::run {
 

@@ -6,9 +6,9 @@
 #include <functional>
 #include <vector>
 
-#include "harness/check/merge.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/measure/check/merge.hpp"
 #include "harness/measure/history_checker.hpp"
-#include "harness/time/clock.hpp"
 
 namespace lockmark::run {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/config/key_choice.hpp"
+#include "harness/job/values/key_choice.hpp"
 #include "harness/measure/history_checker.hpp"
 
 namespace lockmark::run {

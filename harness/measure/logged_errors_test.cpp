@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::run {
 namespace {

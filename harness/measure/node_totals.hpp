@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "harness/stats/histogram.hpp"
+#include "harness/base/stats/histogram.hpp"
 
 namespace lockmark::run {
 

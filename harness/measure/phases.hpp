@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "harness/check/key_sample.hpp"
+#include "harness/measure/check/key_sample.hpp"
 
 namespace lockmark::run {
 

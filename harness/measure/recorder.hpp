@@ -13,15 +13,15 @@
 #include <utility>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/stats/censored.hpp"
+#include "harness/base/stats/histogram.hpp"
 #include "harness/measure/error_counts.hpp"
 #include "harness/measure/node_totals.hpp"
 #include "harness/measure/node_visits.hpp"
 #include "harness/measure/tally.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
 #include "harness/measure/write_totals.hpp"
-#include "harness/stats/censored.hpp"
-#include "harness/stats/histogram.hpp"
 
 namespace lockmark::run {
 

@@ -3,9 +3,9 @@
 
 #include <deque>
 
+#include "harness/base/stats/random.hpp"
 #include "harness/measure/attempt_log.hpp"
 #include "harness/measure/history_reader.hpp"
-#include "harness/stats/random.hpp"
 
 namespace lockmark::run {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/messages.hpp"
+#include "harness/base/messages/messages.hpp"
 
 namespace lockmark::run {
 

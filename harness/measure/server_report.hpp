@@ -1,4 +1,4 @@
-// Reads back what drivers have reported through harness/server_work.hpp.
+// Reads back what drivers have reported through harness/api/server_work.hpp.
 #pragma once
 
 #include <optional>
@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/api/server_work.hpp"
 #include "harness/measure/server_cpu.hpp"
-#include "harness/server_work.hpp"
 
 namespace lockmark::run {
 

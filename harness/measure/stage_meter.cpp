@@ -4,7 +4,7 @@
 #include <cmath>
 #include <limits>
 
-#include "harness/stats/confidence.hpp"
+#include "harness/base/stats/confidence.hpp"
 
 namespace lockmark::run {
 namespace {

@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
-#include "harness/config/stages.hpp"
+#include "harness/base/stats/censored.hpp"
+#include "harness/job/stages.hpp"
 #include "harness/measure/pacer.hpp"
-#include "harness/stats/censored.hpp"
 
 namespace lockmark::run {
 

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/stats/censored.hpp"
+#include "harness/base/stats/histogram.hpp"
 #include "harness/measure/error_counts.hpp"
 #include "harness/measure/pacer.hpp"
-#include "harness/stats/censored.hpp"
-#include "harness/stats/histogram.hpp"
 
 namespace lockmark::run {
 

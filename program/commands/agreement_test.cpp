@@ -5,13 +5,13 @@
 
 #include <fstream>
 
-#include "harness/metrics/results.hpp"
-#include "harness/report/html/page.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/output/html/page.hpp"
+#include "harness/output/metrics/results.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/edited.hpp"
 #include "studies/audit/report/formats.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"

@@ -7,9 +7,9 @@
 #include <iterator>
 #include <memory>
 
-#include "harness/agents/agent.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/config/quantity.hpp"
+#include "harness/engine/agents/agent.hpp"
+#include "harness/job/values/quantity.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/agents/agents.hpp"

@@ -6,11 +6,11 @@
 #include <exception>
 #include <memory>
 
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/housekeeping/limits.hpp"
-#include "harness/housekeeping/survey.hpp"
+#include "harness/engine/housekeeping/limits.hpp"
+#include "harness/engine/housekeeping/survey.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"

@@ -4,9 +4,9 @@
 #include <limits>
 #include <memory>
 
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/session_override.hpp"
-#include "harness/run/demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "program/commands/doctor_report.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"

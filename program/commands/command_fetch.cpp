@@ -7,9 +7,9 @@
 
 #include "drivers/exec/exec.hpp"
 #include "drivers/exec/sources/adapter_files.hpp"
-#include "harness/base/child_process.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/base/process/child_process.hpp"
+#include "harness/job/redaction.hpp"
 #include "program/options/commands.hpp"
 
 namespace lockmark::cli {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "drivers/exec/sources/adapter_files.hpp"
-#include "harness/base/child_process.hpp"
+#include "harness/base/process/child_process.hpp"
 #include "program/options/commands.hpp"
 #include "runner/next_step.hpp"
 

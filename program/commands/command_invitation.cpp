@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <memory>
 
-#include "harness/agents/invitation.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
+#include "harness/engine/agents/invitation.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 

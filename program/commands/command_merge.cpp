@@ -4,10 +4,10 @@
 #include <filesystem>
 #include <memory>
 
-#include "harness/agents/merge_parts.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/result/folder.hpp"
+#include "harness/analysis/saving/folder.hpp"
+#include "harness/engine/agents/merge_parts.hpp"
+#include "harness/output/rows/read.hpp"
+#include "harness/output/rows/row.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"

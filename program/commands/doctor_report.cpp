@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/doctor/diagnosis.hpp"
-#include "harness/report/text/style.hpp"
+#include "harness/engine/doctor/diagnosis.hpp"
+#include "harness/output/text/style.hpp"
 
 namespace lockmark::cli {
 

@@ -6,8 +6,8 @@
 #include <map>
 #include <vector>
 
-#include "harness/config/connections.hpp"
-#include "harness/config/operations.hpp"
+#include "harness/job/connections.hpp"
+#include "harness/job/operations.hpp"
 
 namespace lockmark::cli {
 namespace {

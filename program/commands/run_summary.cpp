@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "harness/report/html/page.hpp"
-#include "harness/report/run/run_text.hpp"
+#include "harness/output/html/page.hpp"
+#include "harness/output/run/run_text.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/next_step.hpp"

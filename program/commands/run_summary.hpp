@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "harness/report/rows/read.hpp"
+#include "harness/output/rows/read.hpp"
 #include "program/options/commands.hpp"
 
 namespace lockmark::cli {

@@ -5,15 +5,15 @@
 #include <algorithm>
 #include <map>
 
+#include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/output.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/run/hold_timeline.hpp"
-#include "harness/report/sheet/parts.hpp"
-#include "harness/report/text/wrap.hpp"
-#include "harness/report/verdict_view.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/run/hold_timeline.hpp"
+#include "harness/output/sheet/parts.hpp"
+#include "harness/output/text/wrap.hpp"
+#include "harness/output/verdict_view.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::cli {
 

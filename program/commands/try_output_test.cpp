@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "harness/report/testing/edited.hpp"
-#include "harness/report/testing/rendered.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 
 namespace lockmark::cli {
 namespace {

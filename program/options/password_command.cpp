@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "harness/base/errors.hpp"
-#include "harness/base/password_command.hpp"
+#include "harness/base/process/password_command.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "harness/config/option.hpp"
+#include "harness/job/option.hpp"
 #include "program/options/declare.hpp"
 
 namespace lockmark::cli {

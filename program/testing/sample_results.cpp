@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "harness/metrics/testing/result_pages.hpp"
+#include "harness/output/metrics/testing/result_pages.hpp"
 #include "studies/capacity/report/prometheus.hpp"
 #include "studies/capacity/testing/sample_document.hpp"
 #include "studies/gate/report/prometheus.hpp"

@@ -1,7 +1,7 @@
 // Small results of each command, which together use every metric of command_results.
 #pragma once
 
-#include "harness/metrics/results.hpp"
+#include "harness/output/metrics/results.hpp"
 
 namespace lockmark::metrics {
 

@@ -8,15 +8,15 @@
 #include <cstring>
 #include <optional>
 
-#include "harness/agents/coordinator.hpp"
-#include "harness/agents/locality.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/base/interrupts.hpp"
+#include "harness/base/process/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/parsed.hpp"
-#include "harness/config/quantity.hpp"
+#include "harness/engine/agents/coordinator.hpp"
+#include "harness/engine/agents/locality.hpp"
+#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/quantity.hpp"
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"
 #include "runner/agents/launched.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 #include "runner/jobs/options.hpp"
 
 namespace lockmark {

@@ -12,14 +12,14 @@
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/sources/adapter_dependencies.hpp"
 #include "drivers/postgres/connection/login_parameters.hpp"
-#include "harness/agents/locality.hpp"
-#include "harness/async/credentials.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/credentials.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
-#include "harness/faults/proxy/detour.hpp"
-#include "harness/participants/assignment.hpp"
+#include "harness/engine/agents/locality.hpp"
+#include "harness/engine/participants/assignment.hpp"
+#include "harness/job/faults/proxy/detour.hpp"
 #include "runner/agents/passfile.hpp"
 #include "runner/servers/transport.hpp"
 
@@ -136,7 +136,7 @@ class input_collector {
       std::ranges::copy(rows.endpoints, std::back_inserter(each.endpoints));
   }
 
-  bool is_local_address(const config::host_port& address) {
+  bool is_local_address(const host_port& address) {
     if (address.is_unix_socket()) return true;
     const auto [known, is_new] = is_loopback_.try_emplace(address.host);
     if (is_new) known->second = agents::resolves_to_loopback(address.host);
@@ -230,11 +230,11 @@ class input_collector {
           "hostaddr is a loopback address, which means the agent's own machine; remove it, and "
           "give the address as the host";
     }
-    const auto is_local = [this](const config::host_port& h) { return is_local_address(h); };
+    const auto is_local = [this](const host_port& h) { return is_local_address(h); };
     if (!announces_servers(t) || std::ranges::none_of(t.hosts, is_local)) return;
     inputs_.keeps_ports = true;
     for (const local::server_info& s : started_servers(t, where)) {
-      const config::host_port each{"127.0.0.1", static_cast<std::uint16_t>(s.port)};
+      const host_port each{"127.0.0.1", static_cast<std::uint16_t>(s.port)};
       announced_[each] = each;
     }
     if (!announced_.empty() || !t.nat.empty()) return;
@@ -262,7 +262,7 @@ class input_collector {
       url = with_parameter(url, name, attach_credential(name, text));
     }
     agents::participant_target target{.url = url, .endpoints = {}};
-    const auto add = [&](const config::host_port& address) {
+    const auto add = [&](const host_port& address) {
       if (!is_local_address(address)) return;
       target.endpoints.push_back(
           {.address = address,

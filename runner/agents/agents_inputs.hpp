@@ -2,8 +2,8 @@
 // agents use the coordinator's and never their own.
 #pragma once
 
-#include "harness/agents/run_inputs.hpp"
-#include "harness/participants/process_worker_pool.hpp"
+#include "harness/engine/agents/run_inputs.hpp"
+#include "harness/engine/participants/process_worker_pool.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/faults/plan.hpp"
+#include "harness/job/faults/plan.hpp"
 
 namespace lockmark::cli {
 namespace {

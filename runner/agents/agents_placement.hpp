@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "harness/config/job.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

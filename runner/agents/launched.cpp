@@ -9,7 +9,7 @@
 #include <csignal>
 
 #include "harness/base/memory_file.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/child_process.hpp"
+#include "harness/base/process/child_process.hpp"
 
 namespace lockmark::cli {
 

@@ -41,7 +41,7 @@ std::string find_password(std::string_view text, std::string_view host, std::uin
 }
 
 // libpq looks up its default socket folder as "localhost", but does not reveal which one that is.
-std::string password_for(std::string_view text, const config::host_port& server,
+std::string password_for(std::string_view text, const host_port& server,
                          const passfile_login& login) {
   std::string password = find_password(text, server.host, server.port, login);
   if (!server.is_unix_socket()) return password;
@@ -69,7 +69,7 @@ std::string passfile_line(std::string_view address, const passfile_login& login,
 std::string matching_passfile(std::string_view text, const passfile_login& login) {
   std::string lines;
   std::vector<std::string> passwords;
-  for (const config::host_port& server : login.hosts) {
+  for (const host_port& server : login.hosts) {
     passwords.push_back(password_for(text, server, login));
     const std::string address = fmt::format("{}:{}", escaped_field(server.host), server.port);
     lines += passfile_line(address, login, passwords.back());

@@ -5,12 +5,12 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::cli {
 
 struct passfile_login {
-  std::vector<config::host_port> hosts;
+  std::vector<host_port> hosts;
   std::string database;
   std::string user;
 };

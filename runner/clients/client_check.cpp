@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "harness/base/interrupts.hpp"
+#include "harness/analysis/saving/client_json.hpp"
+#include "harness/analysis/verdict/ledger.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/target.hpp"
-#include "harness/report/text/escape.hpp"
-#include "harness/result/client_json.hpp"
-#include "harness/verdict/ledger.hpp"
+#include "harness/base/process/interrupts.hpp"
+#include "harness/job/target/target.hpp"
+#include "harness/output/text/escape.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "drivers/exec/sources/fingerprint.hpp"
-#include "harness/config/job.hpp"
-#include "harness/driver.hpp"
-#include "harness/participants/assignment.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/engine/participants/assignment.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

@@ -1,6 +1,6 @@
 #include "runner/clients/client_features.hpp"
 
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "runner/jobs/run_names.hpp"
 #include "runner/servers/transport.hpp"
 

@@ -1,7 +1,7 @@
 // Asks an external client which features it has.
 #pragma once
 
-#include "harness/external_session.hpp"
+#include "harness/api/external_session.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "harness/result/build_info.hpp"
+#include "harness/analysis/saving/build_info.hpp"
 
 namespace lockmark::cli {
 namespace {

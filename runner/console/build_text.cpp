@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "harness/result/build_info.hpp"
+#include "harness/analysis/saving/build_info.hpp"
 
 namespace lockmark::cli {
 

@@ -7,8 +7,8 @@
 #include <cstdio>
 #include <vector>
 
-#include "harness/report/text/text.hpp"
-#include "harness/report/text/wrap.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/text/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "harness/result/live.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/analysis/live.hpp"
+#include "harness/base/time/clock.hpp"
 #include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {

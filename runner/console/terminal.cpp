@@ -10,7 +10,7 @@
 #include <iostream>
 #include <string_view>
 
-#include "harness/report/text/wrap.hpp"
+#include "harness/output/text/wrap.hpp"
 #include "runner/console/standard_streams.hpp"
 
 namespace lockmark::cli {

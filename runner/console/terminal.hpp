@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "harness/report/output.hpp"
-#include "harness/report/text/style.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/text/style.hpp"
 
 namespace lockmark::cli {
 

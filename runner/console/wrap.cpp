@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {

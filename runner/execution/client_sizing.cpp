@@ -7,8 +7,8 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "harness/report/text/text.hpp"
-#include "harness/run/client_demand.hpp"
+#include "harness/engine/run/client_demand.hpp"
+#include "harness/output/text/text.hpp"
 #include "runner/execution/traces.hpp"
 
 namespace lockmark::cli {

@@ -5,12 +5,12 @@
 #include <functional>
 #include <string>
 
-#include "harness/base/interrupts.hpp"
-#include "harness/driver.hpp"
-#include "harness/limits/threshold.hpp"
-#include "harness/metrics/exporter.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/run/run_job.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/process/interrupts.hpp"
+#include "harness/engine/run/run_job.hpp"
+#include "harness/output/limits/threshold.hpp"
+#include "harness/output/metrics/exporter.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/context.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/jobs/run_names.hpp"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
-#include "harness/result/result_json.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/output/rows/row.hpp"
 #include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "harness/time/clock.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::cli {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "harness/participants/participant.hpp"
+#include "harness/engine/participants/participant.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/resource.hpp"

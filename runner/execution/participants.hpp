@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "harness/participants/process_worker_pool.hpp"
+#include "harness/engine/participants/process_worker_pool.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/servers/resolved_target.hpp"
 

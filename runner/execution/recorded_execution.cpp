@@ -8,12 +8,12 @@
 #include <memory>
 #include <utility>
 
+#include "harness/analysis/saving/folder.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/durability.hpp"
 #include "harness/base/files.hpp"
-#include "harness/result/folder.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/verdict/run_ledger.hpp"
-#include "harness/verdict/saved.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/saving/command_ledger.hpp"

@@ -4,8 +4,8 @@
 
 #include "drivers/backends.hpp"
 #include "drivers/connection_string.hpp"
-#include "harness/config/redaction.hpp"
-#include "harness/participants/assignment.hpp"
+#include "harness/engine/participants/assignment.hpp"
+#include "harness/job/redaction.hpp"
 #include "runner/jobs/run_names.hpp"
 #include "runner/servers/admins.hpp"
 

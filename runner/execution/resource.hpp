@@ -6,7 +6,7 @@
 #include <string>
 
 #include "deploy/inject/local_injector.hpp"
-#include "harness/run/run_job.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

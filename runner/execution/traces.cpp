@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "harness/base/errors.hpp"
-#include "harness/trace/description.hpp"
-#include "harness/trace/display.hpp"
+#include "harness/job/trace/description.hpp"
+#include "harness/job/trace/display.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/execution/execute.hpp"
 

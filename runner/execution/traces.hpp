@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "harness/config/job.hpp"
-#include "harness/trace/recording.hpp"
+#include "harness/job/job.hpp"
+#include "harness/job/trace/recording.hpp"
 
 namespace lockmark::cli {
 

@@ -1,7 +1,7 @@
 #include "runner/execution/verdict_setup.hpp"
 
 #include "drivers/backends.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/servers/admins.hpp"
 
 namespace lockmark::cli {

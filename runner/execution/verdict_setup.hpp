@@ -1,7 +1,7 @@
 // Gives the progress and error verdicts the facts about a target that the harness does not know.
 #pragma once
 
-#include "harness/run/run_job.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

@@ -14,8 +14,8 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/job_file.hpp"
-#include "harness/config/option.hpp"
+#include "harness/job/job_file.hpp"
+#include "harness/job/option.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::cli {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/workload.hpp"
+#include "harness/api/workload.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

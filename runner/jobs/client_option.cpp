@@ -7,7 +7,7 @@
 #include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/job/redaction.hpp"
 
 namespace lockmark::cli {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "harness/config/redaction.hpp"
+#include "harness/job/redaction.hpp"
 
 namespace lockmark::cli {
 namespace {

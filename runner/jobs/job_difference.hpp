@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "harness/config/job.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::cli {
 

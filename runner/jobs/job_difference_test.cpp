@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
 
 namespace lockmark::cli {
 namespace {

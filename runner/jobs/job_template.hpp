@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job_file.hpp"
+#include "harness/job/job_file.hpp"
 #include "runner/jobs/jobs.hpp"
 #include "runner/jobs/options.hpp"
 

@@ -8,7 +8,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/pasted_yaml.hpp"
+#include "harness/job/pasted_yaml.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {

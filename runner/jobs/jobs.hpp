@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

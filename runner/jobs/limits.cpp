@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
+#include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/limits/threshold_check.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/run/client_demand.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/engine/run/client_demand.hpp"
+#include "harness/job/operations.hpp"
+#include "harness/output/limits/threshold_check.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/limits/threshold.hpp"
-#include "harness/result/result.hpp"
+#include "harness/analysis/result.hpp"
+#include "harness/output/limits/threshold.hpp"
 
 namespace lockmark::cli {
 

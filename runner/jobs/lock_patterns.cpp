@@ -6,7 +6,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
-#include "harness/config/option.hpp"
+#include "harness/job/option.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "harness/base/strings.hpp"
-#include "harness/config/public_value.hpp"
+#include "harness/job/values/public_value.hpp"
 #include "runner/jobs/catalogue.hpp"
 
 namespace lockmark::cli {

@@ -1,7 +1,7 @@
 // The facts about a table row that depend on its backend, which the harness does not know.
 #pragma once
 
-#include "harness/report/rows/row.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::cli {
 

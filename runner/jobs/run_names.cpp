@@ -4,7 +4,7 @@
 
 #include <random>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::cli {
 

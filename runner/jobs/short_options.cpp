@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/load_limits.hpp"
+#include "harness/job/values/load_limits.hpp"
 
 namespace lockmark::cli {
 namespace {

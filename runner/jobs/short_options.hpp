@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "harness/base/files.hpp"
-#include "harness/report/sheet/sheet.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::cli {
 namespace {

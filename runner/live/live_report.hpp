@@ -12,8 +12,8 @@
 #include <string>
 #include <thread>
 
-#include "harness/report/html/live_page.hpp"
-#include "harness/report/output.hpp"
+#include "harness/output/html/live_page.hpp"
+#include "harness/output/output.hpp"
 
 namespace lockmark::cli {
 

@@ -7,8 +7,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "harness/base/interrupts.hpp"
-#include "harness/config/quantity.hpp"
+#include "harness/base/process/interrupts.hpp"
+#include "harness/job/values/quantity.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/run_names.hpp"
 

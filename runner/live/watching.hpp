@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "harness/metrics/exporter.hpp"
-#include "harness/metrics/results.hpp"
-#include "harness/report/output.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/output/metrics/exporter.hpp"
+#include "harness/output/metrics/results.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {

@@ -1,11 +1,11 @@
 #include "runner/saving/command_ledger.hpp"
 
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/verdict/run_ledger.hpp"
-#include "harness/verdict/saved.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::cli {
 namespace {

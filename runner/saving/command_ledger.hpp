@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 
 namespace lockmark::cli {
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 #include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {

@@ -10,7 +10,7 @@
 #include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/report/junit/junit.hpp"
+#include "harness/output/junit/junit.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/test_case.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/test_case.hpp"
 
 namespace lockmark::cli {
 

@@ -12,8 +12,8 @@
 #include "harness/base/folder_lock.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/saving/command_ledger.hpp"
 
 namespace lockmark::cli {

@@ -11,8 +11,8 @@
 
 #include "harness/base/client_code.hpp"
 #include "harness/base/folder_lock.hpp"
-#include "harness/config/job.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/jobs/options.hpp"
 #include "runner/saving/latest_result.hpp"
 #include "runner/saving/result_index.hpp"

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "harness/analysis/stored/decode.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/json_depth.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/stored/decode.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::cli {
 namespace {

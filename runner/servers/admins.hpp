@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/housekeeping/limits.hpp"
-#include "harness/measure/run_processes.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
+#include "harness/engine/housekeeping/limits.hpp"
+#include "harness/job/job.hpp"
+#include "harness/measure/host/run_processes.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/servers/resolved_target.hpp"
 

@@ -1,6 +1,6 @@
 #include "runner/servers/machine.hpp"
 
-#include "harness/run/run_job.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "runner/jobs/run_names.hpp"
 #include "runner/servers/resolved_target.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::run {
 struct result;

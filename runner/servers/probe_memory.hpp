@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/read.hpp"
-#include "harness/run/lock_probe.hpp"
+#include "harness/engine/run/lock_probe.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

@@ -11,10 +11,10 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/base/password_command.hpp"
+#include "harness/base/process/password_command.hpp"
 #include "harness/base/quota_baseline.hpp"
-#include "harness/config/scheme.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/scheme.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -1,6 +1,6 @@
 #include "runner/servers/silent_targets.hpp"
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::cli {
 namespace {

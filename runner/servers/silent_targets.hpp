@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "harness/config/job.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/job/job.hpp"
 
 namespace lockmark::cli {
 

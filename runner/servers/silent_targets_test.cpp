@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -6,12 +6,12 @@
 
 #include "drivers/backends.hpp"
 #include "drivers/postgres/connection/login_parameters.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/api/server_admin.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/url_text.hpp"
-#include "harness/config/scheme.hpp"
-#include "harness/config/target.hpp"
-#include "harness/housekeeping/limits.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/engine/housekeeping/limits.hpp"
+#include "harness/job/target/scheme.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/jobs/run_names.hpp"
 
 namespace lockmark::cli {

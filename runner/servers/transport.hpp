@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::cli {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "harness/base/strings.hpp"
-#include "harness/housekeeping/housekeeper.hpp"
-#include "harness/housekeeping/survey.hpp"
+#include "harness/engine/housekeeping/housekeeper.hpp"
+#include "harness/engine/housekeeping/survey.hpp"
 #include "studies/audit/case_list.hpp"
 #include "studies/audit/conclusion.hpp"
 #include "studies/audit/exploration.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 #include "studies/audit/catalogue.hpp"
 
 namespace lockmark::audit {

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "runner/context.hpp"
 #include "runner/jobs/options.hpp"
 #include "studies/audit/audit.hpp"

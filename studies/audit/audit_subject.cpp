@@ -10,7 +10,7 @@
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/option_secrets.hpp"
+#include "harness/job/option_secrets.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/transport.hpp"
@@ -55,7 +55,7 @@ void add_driver_facts(audit::subject& s) {
 
 void add_servers(resolved_target& where, const config::target& server, audit::subject& s) {
   s.in_process =
-      server.hosts.empty() || std::ranges::any_of(server.hosts, &config::host_port::is_unix_socket);
+      server.hosts.empty() || std::ranges::any_of(server.hosts, &host_port::is_unix_socket);
   s.framing = framing::for_scheme(server.scheme);
   s.secrets = exec::secrets_in(s.target, server);
   for (const auto& [name, value] : s.options) {

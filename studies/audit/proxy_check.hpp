@@ -1,7 +1,7 @@
 // A check of the audit that other commands need before they put a proxy in front of a server.
 #pragma once
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::cli {
 

@@ -2,7 +2,7 @@
 
 #include "drivers/connection_string.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/job/redaction.hpp"
 
 namespace lockmark::cli {
 

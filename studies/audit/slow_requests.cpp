@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "harness/base/interrupts.hpp"
+#include "harness/base/process/interrupts.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "runner/jobs/run_names.hpp"
 #include "runner/servers/admins.hpp"
 #include "studies/audit/audit_subject.hpp"

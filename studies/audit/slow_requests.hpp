@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "harness/result/result.hpp"
+#include "harness/analysis/result.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/servers/resolved_target.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "runner/context.hpp"
 #include "studies/capacity/capacity_options.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/rows/figures.hpp"
+#include "harness/output/rows/figures.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/job_template.hpp"
 

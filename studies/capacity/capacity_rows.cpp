@@ -6,7 +6,7 @@
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/client_option.hpp"

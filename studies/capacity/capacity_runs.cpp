@@ -6,14 +6,14 @@
 #include <chrono>
 #include <cmath>
 
+#include "harness/analysis/diagnosis/error_verdict.hpp"
+#include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/load/worker.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/run/server_cpu_text.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/result/error_verdict.hpp"
-#include "harness/result/server_causes.hpp"
+#include "harness/engine/load/worker.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/server_cpu_text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/step_meter.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/result/cause.hpp"
+#include "harness/analysis/diagnosis/cause.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/report/testing/rendered.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "studies/claims/report.hpp"
 #include "workloads/jobs.hpp"
@@ -257,7 +257,7 @@ TEST(claims_table, has_all_thirteen_each_with_a_prediction_and_its_condition) {
 
 TEST(claims_report, has_its_provenance_in_every_format) {
   const claim c = read_claims(workloads::shipped_claims(), "claims.yaml").front();
-  report::recorded_run run = report::read_run("harness/report/rows/sample_run.json");
+  report::recorded_run run = report::read_run("harness/output/rows/sample_run.json");
   report::edited(run).content.merge_patch(report::sample_origin());
   const evidence found({{c.experiments.front().label, {run}}});
   report::expect_in_every_format(output_of({{c, found, judge(c, found)}}, "lockmark"),

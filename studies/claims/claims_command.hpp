@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "runner/context.hpp"
 #include "runner/jobs/options.hpp"
 

@@ -6,7 +6,7 @@
 #include <ranges>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/rows/caveats.hpp"
+#include "harness/output/rows/caveats.hpp"
 
 namespace lockmark::claims {
 namespace {

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/rows/figures.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/median.hpp"
+#include "harness/output/rows/figures.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::claims {
 

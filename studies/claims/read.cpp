@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/quantity.hpp"
+#include "harness/job/values/quantity.hpp"
 #include "studies/claims/claim.hpp"
 
 namespace lockmark::claims {

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <memory>
 
-#include "harness/report/data/record.hpp"
-#include "harness/report/sheet/sheet.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/claims/summary.hpp"
 
 namespace lockmark::claims {

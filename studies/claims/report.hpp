@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "studies/claims/claim.hpp"
 
 namespace lockmark::claims {

@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text/wrap.hpp"
+#include "harness/output/text/wrap.hpp"
 
 namespace lockmark::claims {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "harness/report/rows/row.hpp"
-#include "harness/report/run/hold_timeline.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/run/hold_timeline.hpp"
+#include "harness/output/text/text.hpp"
 
 namespace lockmark::report {
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/provenance.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/provenance.hpp"
+#include "harness/output/rows/read.hpp"
+#include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::report {
 

@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/report/testing/rendered.hpp"
+#include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 
 namespace lockmark::report {
 namespace {

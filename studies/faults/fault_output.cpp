@@ -6,11 +6,11 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/sheet/sheet.hpp"
-#include "harness/report/text/formats.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/text/formats.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/faults/fault_summary.hpp"
 

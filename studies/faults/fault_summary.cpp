@@ -8,9 +8,9 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/run/hold_timeline.hpp"
-#include "harness/report/text/wrap.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/run/hold_timeline.hpp"
+#include "harness/output/text/wrap.hpp"
+#include "harness/output/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {

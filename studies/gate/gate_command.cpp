@@ -7,15 +7,15 @@
 #include <filesystem>
 #include <random>
 
+#include "harness/analysis/saving/result_json.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/config/redaction.hpp"
-#include "harness/limits/threshold_check.hpp"
-#include "harness/result/result_json.hpp"
+#include "harness/job/operations.hpp"
+#include "harness/job/redaction.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/output/limits/threshold_check.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/limits.hpp"

@@ -6,10 +6,10 @@
 #include <cmath>
 
 #include "drivers/backends.hpp"
+#include "harness/analysis/diagnosis/cause.hpp"
 #include "harness/base/invariant.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/measure/validity.hpp"
-#include "harness/result/cause.hpp"
+#include "harness/measure/host/validity.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "studies/table/rows/findings.hpp"
 

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/report/rows/row.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::cli {
 

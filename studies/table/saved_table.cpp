@@ -6,7 +6,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/job/redaction.hpp"
 #include "studies/table/sweep_gaps.hpp"
 
 namespace lockmark::cli {

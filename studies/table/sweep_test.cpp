@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/sheet/sheet.hpp"
-#include "harness/report/testing/sample_rows.hpp"
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/sweep_gaps.hpp"
 
 namespace lockmark::cli {

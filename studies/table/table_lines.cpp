@@ -10,7 +10,7 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/execution/resource.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/saving/hidden_values.hpp"

@@ -8,7 +8,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/servers/resolved_target.hpp"
 

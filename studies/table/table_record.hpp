@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/report/junit/junit.hpp"
-#include "harness/report/output.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/output.hpp"
 #include "studies/table/comparison/comparison.hpp"
 
 namespace lockmark::cli {

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/redaction.hpp"
-#include "harness/config/settings.hpp"
+#include "harness/job/redaction.hpp"
+#include "harness/job/settings.hpp"
 #include "runner/jobs/short_options.hpp"
 
 namespace lockmark::cli {

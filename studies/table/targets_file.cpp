@@ -6,8 +6,8 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/config/settings.hpp"
+#include "harness/job/settings.hpp"
+#include "harness/job/values/quantity.hpp"
 
 namespace lockmark::cli {
 namespace {

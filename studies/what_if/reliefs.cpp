@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/config/key_load.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/run/client_demand.hpp"
+#include "harness/engine/run/client_demand.hpp"
+#include "harness/job/key_load.hpp"
+#include "harness/job/operations.hpp"
 
 namespace lockmark::what_if {
 namespace {

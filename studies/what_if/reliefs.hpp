@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/effects/effects.hpp"
-#include "harness/result/result.hpp"
+#include "harness/analysis/result.hpp"
+#include "harness/output/effects/effects.hpp"
 
 namespace lockmark::what_if {
 

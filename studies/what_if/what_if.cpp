@@ -5,13 +5,13 @@
 #include <algorithm>
 
 #include "deploy/inject/fault_needs.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/effects/effects.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/trace/spool.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/job/trace/spool.hpp"
+#include "harness/output/effects/effects.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/text/text.hpp"
 #include "runner/execution/traces.hpp"
 #include "studies/what_if/reliefs.hpp"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "deploy/local/cluster.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_agents.hpp"
 #include "tests/support/test_servers.hpp"
 

@@ -10,8 +10,8 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/testing/test_support.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/faults/proxy/process.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/job/faults/proxy/process.hpp"
 #include "tests/agents/test_hosts.hpp"
 #include "tests/support/test_agents.hpp"
 

@@ -8,8 +8,8 @@
 
 #include "deploy/local/process.hpp"
 #include "deploy/local/testing/test_support.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/faults/proxy/process.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/job/faults/proxy/process.hpp"
 #include "tests/agents/agents_fixture.hpp"
 
 namespace lockmark::cli {

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <fstream>
 
-#include "harness/agents/agent.hpp"
+#include "harness/engine/agents/agent.hpp"
 #include "tests/agents/agents_fixture.hpp"
 
 namespace lockmark::cli {

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "harness/time/clock.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/time/clock.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::cli {
 

@@ -11,8 +11,8 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/framing/framing.hpp"
 #include "drivers/zookeeper/connection/handle.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/faults/proxy/sockets.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/job/faults/proxy/sockets.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
 #include "tests/support/test_program.hpp"
 

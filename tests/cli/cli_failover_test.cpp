@@ -9,7 +9,7 @@
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/cluster.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

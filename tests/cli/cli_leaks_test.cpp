@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "deploy/local/cluster.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

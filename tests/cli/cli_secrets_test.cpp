@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "deploy/local/cluster.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

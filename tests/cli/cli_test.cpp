@@ -12,7 +12,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/testing/test_support.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {

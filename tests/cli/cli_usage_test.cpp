@@ -11,7 +11,7 @@
 #include <sstream>
 
 #include "deploy/local/cluster.hpp"
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 #include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {

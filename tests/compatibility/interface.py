@@ -147,7 +147,7 @@ def outputs(lockmark):
 
 
 def documented_metrics(source):
-    """Includes metrics that only some runs have. harness/metrics tests this page against code."""
+    """Includes metrics that only some runs have. harness/output/metrics tests this page against code."""
     path = Path(source) / "docs/reference/metrics.md"
     if not path.exists():  # an older release
         path = Path(source) / "dashboards/METRICS.md"

@@ -1,7 +1,7 @@
 // How an attempt at a lock that is held ends, for tests on real servers.
 #pragma once
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::conformance {
 

@@ -13,7 +13,7 @@
 #include "deploy/local/ports.hpp"
 #include "deploy/local/process.hpp"
 #include "drivers/exec/testing/readme.hpp"
-#include "harness/metrics/testing/test_scrape.hpp"
+#include "harness/output/metrics/testing/test_scrape.hpp"
 #include "tests/docs/markdown.hpp"
 #include "tests/support/test_program.hpp"
 

@@ -1,8 +1,8 @@
 // Run markers and clean-up.
 
 #include "drivers/etcd/backend.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
+#include "harness/base/async/scope.hpp"
 #include "tests/etcd/environment.hpp"
 
 namespace lockmark::cli {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "deploy/local/cluster.hpp"
-#include "harness/run/run_job.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/catalogue.hpp"
 

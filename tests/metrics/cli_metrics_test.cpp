@@ -14,7 +14,7 @@
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/ports.hpp"
 #include "deploy/local/testing/test_support.hpp"
-#include "harness/metrics/testing/test_scrape.hpp"
+#include "harness/output/metrics/testing/test_scrape.hpp"
 #include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {

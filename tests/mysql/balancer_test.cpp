@@ -3,7 +3,7 @@
 
 #include "deploy/local/ports.hpp"
 #include "drivers/mysql/connection/killer.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 #include "tests/mysql/environment.hpp"
 
 namespace lockmark::mysql {

@@ -1,6 +1,6 @@
 // Finding and removing the tables of earlier runs.
 #include "drivers/mysql/backend.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 #include "tests/mysql/environment.hpp"
 
 namespace lockmark::mysql {

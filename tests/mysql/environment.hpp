@@ -7,7 +7,7 @@
 #include "deploy/local/testing/test_support.hpp"
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::mysql {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/participants/process_worker_pool.hpp"
-#include "harness/run/run_job.hpp"
+#include "harness/engine/participants/process_worker_pool.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

@@ -1,6 +1,6 @@
 // A real Redis starts to refuse during a run of the whole program: the run ends at once, quotes
 // Redis's error, and leaves a readable folder with what was measured. (The same with deliberately
-// failing drivers, call by call: harness/run/broken_driver_test.cpp.)
+// failing drivers, call by call: harness/engine/run/broken_driver_test.cpp.)
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

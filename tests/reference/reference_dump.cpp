@@ -5,9 +5,9 @@
 
 #include "deploy/local/server_settings.hpp"
 #include "deploy/local/topology.hpp"
-#include "harness/config/job.hpp"
-#include "harness/metrics/families.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/metrics/families.hpp"
 #include "program/testing/sample_results.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "workloads/fault_catalogue.hpp"

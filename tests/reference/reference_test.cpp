@@ -9,11 +9,11 @@
 #include <sstream>
 
 #include "drivers/exec/wire.hpp"
-#include "harness/config/scheme.hpp"
-#include "harness/config/target.hpp"
-#include "harness/faults/kind.hpp"
-#include "harness/features.hpp"
-#include "harness/report/rows/figures.hpp"
+#include "harness/api/features.hpp"
+#include "harness/job/faults/kind.hpp"
+#include "harness/job/target/scheme.hpp"
+#include "harness/job/target/target.hpp"
+#include "harness/output/rows/figures.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "tests/support/test_program.hpp"
 

@@ -5,9 +5,9 @@
 #include <fstream>
 
 #include "harness/base/invariant.hpp"
-#include "harness/measure/hiccup.hpp"
-#include "harness/run/controller.hpp"
-#include "harness/run/guarding.hpp"
+#include "harness/engine/run/controller.hpp"
+#include "harness/engine/run/guarding.hpp"
+#include "harness/measure/host/hiccup.hpp"
 #include "program/program.hpp"
 #include "runner/context.hpp"
 #include "runner/servers/resolved_target.hpp"

@@ -1,8 +1,8 @@
 // The client side of the model server.
 #include <set>
 
-#include "harness/async/signal.hpp"
-#include "harness/async/wait_queue.hpp"
+#include "harness/base/async/signal.hpp"
+#include "harness/base/async/wait_queue.hpp"
 #include "tests/simulation/model_server.hpp"
 
 namespace lockmark::simulation {

@@ -2,7 +2,7 @@
 
 #include <csignal>
 
-#include "harness/faults/kind.hpp"
+#include "harness/job/faults/kind.hpp"
 
 namespace lockmark::simulation {
 namespace {

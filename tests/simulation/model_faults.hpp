@@ -1,7 +1,7 @@
 // Injects a job's faults into the model server and the simulated participants.
 #pragma once
 
-#include "harness/faults/injector.hpp"
+#include "harness/job/faults/injector.hpp"
 #include "tests/simulation/model_server.hpp"
 #include "tests/simulation/simulated_pool.hpp"
 

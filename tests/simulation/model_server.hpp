@@ -10,10 +10,10 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "harness/driver.hpp"
-#include "harness/faults/link_mode.hpp"
-#include "harness/server_work.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/api/server_work.hpp"
+#include "harness/base/stats/random.hpp"
+#include "harness/job/faults/link_mode.hpp"
 #include "tests/simulation/scheduler.hpp"
 
 namespace lockmark::simulation {

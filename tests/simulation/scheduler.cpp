@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/invariant.hpp"
 
 namespace lockmark::simulation {

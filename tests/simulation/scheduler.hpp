@@ -8,7 +8,7 @@
 #include <functional>
 #include <map>
 
-#include "harness/async/loop.hpp"
+#include "harness/base/async/loop.hpp"
 
 namespace lockmark::simulation {
 

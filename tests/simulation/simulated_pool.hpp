@@ -3,9 +3,9 @@
 
 #include <deque>
 
-#include "harness/check/cut_history.hpp"
-#include "harness/load/worker_pool.hpp"
-#include "harness/participants/deaths.hpp"
+#include "harness/engine/load/worker_pool.hpp"
+#include "harness/engine/participants/deaths.hpp"
+#include "harness/measure/check/cut_history.hpp"
 #include "tests/simulation/scheduler.hpp"
 
 namespace lockmark::simulation {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::cli {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "deploy/local/process.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

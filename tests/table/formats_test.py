@@ -155,7 +155,7 @@ class SweepVerdicts(TableTest):
 
 class Page(TableTest):
     def test_fits_a_wide_and_a_narrow_screen(self):
-        browser = Path(__file__).resolve().parents[2] / "harness/report/html/browser.py"
+        browser = Path(__file__).resolve().parents[2] / "harness/output/html/browser.py"
         for layout in ([], ["--sweep", "clients=2,4"], ["--scenarios", "contended"]):
             done = self.table("--on", "memory:", "--locks", "memory/lock", "memory/optimistic",
                               "--hold", "200us", "--repeats", "2", *layout)

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "drivers/zookeeper/connection/four_letter.hpp"
-#include "harness/async/lanes.hpp"
+#include "harness/base/async/lanes.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -15,7 +15,7 @@
 #include "deploy/local/testing/test_support.hpp"
 #include "drivers/zookeeper/connection/handle.hpp"
 #include "drivers/zookeeper/connection/tree.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 #include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {

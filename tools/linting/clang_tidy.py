@@ -115,7 +115,7 @@ def clang_tidy(files: list[Path]) -> bool:
     commands = _configure()
     batches = _batches(files, commands)
     if any(_is_test_batch(sorted(_with_includes(batch))) for batch in batches):
-        _precompile(commands[Path("harness/time/clock.cpp")])
+        _precompile(commands[Path("harness/base/time/clock.cpp")])
     passed = _passed_folder()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         checks = [

@@ -22,32 +22,33 @@ std::vector<finding_rule> finding_rules() {
   // The cases of an audit have ids that users select them by.
   const std::vector<std::string_view> with_other_ids{"studies/audit/", "harness/base/run_id.hpp"};
   // These read the text of users and of the kernel, or only lay a text out.
-  const std::vector<std::string_view> with_other_texts{"harness/config/",
-                                                       "harness/trace/",
-                                                       "harness/faults/plan_reader.cpp",
-                                                       "harness/measure/host.cpp",
+  const std::vector<std::string_view> with_other_texts{"harness/job/",
+                                                       "harness/job/trace/",
+                                                       "harness/job/faults/plan_reader.cpp",
+                                                       "harness/measure/host/host.cpp",
                                                        "program/commands/help/",
                                                        "runner/console/wrap.cpp",
-                                                       "harness/report/text/run_numbers.cpp",
+                                                       "harness/output/text/run_numbers.cpp",
                                                        "studies/table/rows/footnotes.cpp"};
   return {
       {"id",
        std::regex(R"re((\b|_)id("\)|"\]|"\}\))?( [=!]= "|\.(starts_with|ends_with|find)\("))re"
                   R"re(|&message::id)re"),
        product, with_other_ids,
-       "matches a message's id; give the message a type in harness/base/messages.cpp"},
+       "matches a message's id; give the message a type in harness/base/messages/messages.cpp"},
       {"(\"",
        std::regex(R"re((\.find|starts_with|ends_with)\("[^"]*)re"
                   R"re(([a-z]{2} | [a-z(]{2}|INVALID|PASS|FAILED)|what\(\)\)?\.find)re"),
        product, with_other_texts, "searches a sentence; pass the fact as a field or a type"},
       {"bottleneck",
        std::regex(R"re([.>"/]bottleneck\b)re"),
-       {"harness/verdict/", "harness/limits/", "harness/measure/", "harness/result/", "runner/",
-        "studies/"},
+       {"harness/analysis/verdict/", "harness/output/limits/", "harness/measure/",
+        "harness/analysis/", "runner/", "studies/"},
        // These make the bottleneck, or show it.
-       {"harness/result/bottleneck.", "harness/result/result.hpp", "harness/result/load_json.cpp",
-        "harness/result/result_json.cpp", "studies/audit/slow_requests.cpp",
-        "studies/capacity/report/report_json.cpp", "studies/capacity/report/report_summary.cpp"},
+       {"harness/analysis/bottleneck.", "harness/analysis/result.hpp",
+        "harness/analysis/saving/load_json.cpp", "harness/analysis/saving/result_json.cpp",
+        "studies/audit/slow_requests.cpp", "studies/capacity/report/report_json.cpp",
+        "studies/capacity/report/report_summary.cpp"},
        "reads the bottleneck, which is advice; decide by the evidence instead"},
   };
 }
@@ -57,7 +58,7 @@ std::vector<finding_rule> finding_rules() {
 std::vector<violation> check_findings(std::string_view path, std::string_view text) {
   static const std::vector<finding_rule> rules = finding_rules();
   std::vector<violation> found;
-  if (is_for_tests(path) || path == "harness/stored/run_record.cpp") return found;
+  if (is_for_tests(path) || path == "harness/analysis/stored/run_record.cpp") return found;
   const auto is_in = [path](std::string_view start) { return path.starts_with(start); };
   for (const finding_rule& rule : rules) {
     if (std::ranges::none_of(rule.applies_to, is_in) || std::ranges::any_of(rule.except, is_in))

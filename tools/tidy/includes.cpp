@@ -31,47 +31,47 @@ const std::vector<direction>& directions() {
        .forbidden = {"drivers/", "workloads/", "deploy/"},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/", "drivers/combined.hpp",
                             "workloads/"},
-       .instead = "the harness knows no backend and no workload: go through harness/driver.hpp or "
-                  "harness/workload.hpp; only the runner names them"},
-      {.in = {"harness/time/", "harness/pace/", "harness/stats/", "harness/check/",
-              "harness/config/"},
-       .forbidden = {"harness/async/", "harness/run/", "harness/load/", "harness/measure/",
-                     "harness/participants/", "harness/result/", "harness/driver.hpp",
-                     "harness/workload.hpp", "asio"},
+       .instead = "the harness knows no backend and no workload: go through harness/api/driver.hpp or "
+                  "harness/api/workload.hpp; only the runner names them"},
+      {.in = {"harness/base/time/", "harness/job/pace/", "harness/base/stats/", "harness/measure/check/",
+              "harness/job/"},
+       .forbidden = {"harness/base/async/", "harness/engine/run/", "harness/engine/load/", "harness/measure/",
+                     "harness/engine/participants/", "harness/analysis/", "harness/api/driver.hpp",
+                     "harness/api/workload.hpp", "asio"},
        .instead = "this part runs without an event loop: take values, and leave waiting to "
-                  "harness/run"},
+                  "harness/engine/run"},
       {.in = {"workloads/"},
        .forbidden = {"harness/", "drivers/", "deploy/"},
-       .allowed = {"harness/workload.hpp", "harness/driver.hpp", "harness/features.hpp",
-                   "harness/outcome.hpp", "harness/async/", "harness/base/"},
+       .allowed = {"harness/api/workload.hpp", "harness/api/driver.hpp", "harness/api/features.hpp",
+                   "harness/api/outcome.hpp", "harness/base/async/", "harness/base/"},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/"},
        .instead =
-           "a workload sees the contracts only: harness/workload.hpp and harness/driver.hpp"},
+           "a workload sees the contracts only: harness/api/workload.hpp and harness/api/driver.hpp"},
       {.in = {"drivers/"},
        .forbidden = {"harness/", "workloads/", "deploy/"},
-       .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
-                   "harness/server_work.hpp", "harness/async/", "harness/base/",
-                   "harness/config/target.hpp", "harness/config/scheme.hpp",
-                   "harness/config/url.hpp", "harness/config/proxied.hpp",
-                   "harness/config/target_reader.hpp", "harness/server_admin.hpp",
-                   "harness/external_session.hpp", "harness/cycle_session.hpp",
-                   "harness/framing.hpp", "harness/unique_fd.hpp",
-                   "harness/config/option_secrets.hpp"},
-       .allowed_in_tests = {"deploy/local/", "harness/time/",
+       .allowed = {"harness/api/driver.hpp", "harness/api/features.hpp", "harness/api/outcome.hpp",
+                   "harness/api/server_work.hpp", "harness/base/async/", "harness/base/",
+                   "harness/job/target/target.hpp", "harness/job/target/scheme.hpp",
+                   "harness/job/target/url.hpp", "harness/job/target/proxied.hpp",
+                   "harness/job/target/target_reader.hpp", "harness/api/server_admin.hpp",
+                   "harness/api/external_session.hpp", "harness/api/cycle_session.hpp",
+                   "harness/api/framing.hpp", "harness/base/unique_fd.hpp",
+                   "harness/job/option_secrets.hpp"},
+       .allowed_in_tests = {"deploy/local/", "harness/base/time/",
                             "studies/audit/stage/message_proxy.hpp"},
-       .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
-                  "harness/config/target.hpp; it neither measures nor reads a clock"},
+       .instead = "a driver sees its contract only: harness/api/driver.hpp, harness/base/async/ and "
+                  "harness/job/target/target.hpp; it neither measures nor reads a clock"},
       {.in = {"deploy/"},
        .except = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/", "deploy/inject/"},
-       .allowed = {"harness/base/", "harness/templates/", "harness/time/", "harness/unique_fd.hpp"},
+       .allowed = {"harness/base/", "harness/base/templates/", "harness/base/time/", "harness/base/unique_fd.hpp"},
        .instead = "deploy starts servers and knows nothing of locks: harness/base, templates and "
                   "time are all it uses"},
       {.in = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/"},
-       .allowed = {"harness/async/", "harness/base/", "harness/config/", "harness/driver.hpp",
-                   "harness/faults/"},
-       .instead = "it brings faults upon servers: it sees those and what harness/faults asks for, "
+       .allowed = {"harness/base/async/", "harness/base/", "harness/job/", "harness/api/driver.hpp",
+                   "harness/job/faults/"},
+       .instead = "it brings faults upon servers: it sees those and what harness/job/faults asks for, "
                   "and no lock"},
   };
   return table;
@@ -82,21 +82,21 @@ const std::vector<direction>& directions_at_the_edges() {
   static const std::vector<direction> table = {
       {.in = {"harness/base/"},
        .forbidden = {"harness/", "asio"},
-       .allowed = {"harness/base/", "harness/unique_fd.hpp"},
+       .allowed = {"harness/base/", "harness/base/unique_fd.hpp"},
        .instead = "everybody uses harness/base, so it uses nobody"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
-       .except = {"harness/metrics/"},
-       .forbidden = {"harness/metrics/", "prometheus/", "curl/"},
-       .instead = "nothing that runs knows who watches it: the program gives harness/metrics what "
+       .except = {"harness/output/metrics/"},
+       .forbidden = {"harness/output/metrics/", "prometheus/", "curl/"},
+       .instead = "nothing that runs knows who watches it: the program gives harness/output/metrics what "
                   "setup::on_live brings"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
-       .except = {"harness/agents/"},
-       .forbidden = {"harness/agents/", "grpc"},
+       .except = {"harness/engine/agents/"},
+       .forbidden = {"harness/engine/agents/", "grpc"},
        .instead = "a run does not know where its workers are: the program gives it a worker pool"},
-      {.in = {"harness/metrics/"},
-       .forbidden = {"harness/async/", "harness/report/", "asio"},
-       .allowed = {"harness/report/rows/figures.hpp", "harness/report/rows/headline.hpp",
-                   "harness/report/rows/row.hpp", "harness/report/rows/cross_check.hpp"},
+      {.in = {"harness/output/metrics/"},
+       .forbidden = {"harness/base/async/", "harness/output/", "asio"},
+       .allowed = {"harness/output/rows/figures.hpp", "harness/output/rows/headline.hpp",
+                   "harness/output/rows/row.hpp", "harness/output/rows/cross_check.hpp"},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };
   return table;
@@ -206,7 +206,7 @@ std::vector<violation> check_includes(std::string_view path, std::string_view te
     }
     if (is_other_driver(path, included)) {
       report(
-          "one driver never uses another: put what both need behind harness/driver.hpp, and "
+          "one driver never uses another: put what both need behind harness/api/driver.hpp, and "
           "the suite into tests only");
     }
   }

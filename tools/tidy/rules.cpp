@@ -51,7 +51,7 @@ void check_sizes(std::string_view path, std::string_view code, std::vector<viola
 
 // All timed code must be testable with the simulated clock.
 void check_clocks(std::string_view path, std::string_view code, std::vector<violation>& found) {
-  if (path.starts_with("harness/time/")) return;
+  if (path.starts_with("harness/base/time/")) return;
   constexpr std::array<std::string_view, 10> readers = {"steady_clock::now",
                                                         "system_clock::now",
                                                         "high_resolution_clock",
@@ -68,7 +68,7 @@ void check_clocks(std::string_view path, std::string_view code, std::vector<viol
     for (const std::string_view reader : readers) {
       if (find_word(line, reader) == std::string_view::npos) continue;
       found.push_back({std::string{path}, number,
-                       fmt::format("uses {}; only harness/time reads a clock or sleeps: take a "
+                       fmt::format("uses {}; only harness/base/time reads a clock or sleeps: take a "
                                    "time::clock, and wait with a loop's timers",
                                    reader)});
     }
@@ -88,7 +88,7 @@ bool calls_function(std::string_view line, std::string_view name) {
 // Code between fork and exec is easy to get wrong in a program with threads.
 void check_process_starts(std::string_view path, std::string_view code,
                           std::vector<violation>& found) {
-  const bool is_exempt = path == "harness/base/child_process.cpp" || is_for_tests(path);
+  const bool is_exempt = path == "harness/base/process/child_process.cpp" || is_for_tests(path);
   if (is_exempt) return;
   constexpr auto starters = std::to_array<std::string_view>(
       {"fork", "vfork", "forkpty", "clone", "daemon", "execl", "execle", "execlp", "execv",
@@ -101,7 +101,7 @@ void check_process_starts(std::string_view path, std::string_view code,
       if (!calls_function(line, starter)) continue;
       found.push_back(
           {std::string{path}, number,
-           fmt::format("calls {}; start processes with harness/base/child_process.hpp", starter)});
+           fmt::format("calls {}; start processes with harness/base/process/child_process.hpp", starter)});
     }
   }
 }

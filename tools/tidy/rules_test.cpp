@@ -36,13 +36,13 @@ std::string times(int n, const std::string& line) {
 // Only the layers above it know drivers, workloads and servers; tests may use those that need no
 // server.
 TEST(includes, harness_knows_no_backend) {
-  EXPECT_THAT(includes("harness/run/worker.cpp", "drivers/redis/redis.hpp"),
-              ElementsAre(HasSubstr("harness/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
+  EXPECT_THAT(includes("harness/engine/run/worker.cpp", "drivers/redis/redis.hpp"),
+              ElementsAre(HasSubstr("harness/engine/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
                                     "the harness knows no backend")));
-  EXPECT_THAT(includes("harness/run/worker.cpp", "drivers/memory/memory.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/run/worker.cpp", "workloads/mutex.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/run/run_test.cpp", "deploy/local/cluster.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/run/run_test.cpp", "drivers/memory/memory.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/run/worker.cpp", "drivers/memory/memory.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/worker.cpp", "workloads/mutex.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/run_test.cpp", "deploy/local/cluster.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/run_test.cpp", "drivers/memory/memory.hpp"), IsEmpty());
   EXPECT_THAT(includes("program/catalogue.cpp", "drivers/redis/redis.hpp"), IsEmpty());
 }
 
@@ -53,67 +53,67 @@ TEST(includes, point_from_the_program_through_studies_and_the_runner_to_the_engi
   EXPECT_THAT(includes("studies/gate/x.cpp", "studies/table/x.hpp"), SizeIs(1));
   EXPECT_THAT(includes("studies/gate/x.cpp", "program/options/groups.hpp"), SizeIs(1));
   EXPECT_THAT(includes("runner/x.cpp", "studies/gate/x.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/report/x_test.cpp", "studies/table/x.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/run/x.cpp", "runner/runner.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/output/x_test.cpp", "studies/table/x.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "runner/runner.hpp"), SizeIs(1));
 }
 
 // Code that computes does not wait.
 TEST(includes, calculating_parts_know_no_loop) {
   for (const char* part : {"time", "pace", "stats", "check", "config"}) {
     const std::string path = fmt::format("harness/{}/x.cpp", part);
-    EXPECT_THAT(includes(path, "harness/async/loop.hpp"), SizeIs(1)) << path;
-    EXPECT_THAT(includes(path, "harness/driver.hpp"), SizeIs(1)) << path;
+    EXPECT_THAT(includes(path, "harness/base/async/loop.hpp"), SizeIs(1)) << path;
+    EXPECT_THAT(includes(path, "harness/api/driver.hpp"), SizeIs(1)) << path;
     EXPECT_THAT(includes(path, "asio/post.hpp"), SizeIs(1)) << path;
-    EXPECT_THAT(includes(path, "harness/stats/random.hpp"), IsEmpty()) << path;
+    EXPECT_THAT(includes(path, "harness/base/stats/random.hpp"), IsEmpty()) << path;
   }
-  EXPECT_THAT(includes("harness/run/x.cpp", "harness/async/loop.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/base/async/loop.hpp"), IsEmpty());
 }
 
 // All other code may use the base, so it uses none of that code.
 TEST(includes, the_base_uses_nobody) {
-  EXPECT_THAT(includes("harness/base/x.cpp", "harness/time/clock.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/base/x.cpp", "harness/base/time/clock.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/base/x.cpp", "asio/post.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/base/x.cpp", "harness/base/files.hpp"), IsEmpty());
-  for (const char* above : {"harness/config/x.cpp", "drivers/exec/x.cpp", "deploy/local/x.cpp"}) {
+  for (const char* above : {"harness/job/x.cpp", "drivers/exec/x.cpp", "deploy/local/x.cpp"}) {
     EXPECT_THAT(includes(above, "harness/base/files.hpp"), IsEmpty()) << above;
   }
 }
 
 // The watched code does not know its observer, and the observer computes nothing.
 TEST(includes, only_the_command_line_knows_the_metrics) {
-  for (const char* watched : {"harness/run/x.cpp", "harness/stats/x.cpp", "deploy/local/x.cpp"}) {
+  for (const char* watched : {"harness/engine/run/x.cpp", "harness/base/stats/x.cpp", "deploy/local/x.cpp"}) {
     EXPECT_THAT(includes(watched, "prometheus/exposer.h"), SizeIs(1)) << watched;
     EXPECT_THAT(includes(watched, "curl/curl.h"), SizeIs(1)) << watched;
   }
-  EXPECT_THAT(includes("harness/run/x.cpp", "harness/metrics/exporter.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/metrics/x.cpp", "harness/report/table.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/metrics/x.cpp", "harness/async/loop.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("harness/metrics/x.cpp", "harness/run/live.hpp"), IsEmpty());
-  EXPECT_THAT(includes("harness/metrics/x.cpp", "prometheus/exposer.h"), IsEmpty());
-  EXPECT_THAT(includes("program/x.cpp", "harness/metrics/exporter.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/output/metrics/exporter.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/output/table.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/base/async/loop.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/engine/run/live.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/output/metrics/x.cpp", "prometheus/exposer.h"), IsEmpty());
+  EXPECT_THAT(includes("program/x.cpp", "harness/output/metrics/exporter.hpp"), IsEmpty());
 }
 
 TEST(includes, only_the_program_knows_the_agents) {
-  EXPECT_THAT(includes("harness/run/x.cpp", "harness/agents/coordinator.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/engine/agents/coordinator.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/x.cpp", "grpcpp/grpcpp.h"), SizeIs(1));
-  EXPECT_THAT(includes("harness/agents/x.cpp", "grpcpp/grpcpp.h"), IsEmpty());
-  EXPECT_THAT(includes("harness/agents/x.cpp", "harness/run/worker_pool.hpp"), IsEmpty());
-  EXPECT_THAT(includes("program/x.cpp", "harness/agents/coordinator.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/agents/x.cpp", "grpcpp/grpcpp.h"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/agents/x.cpp", "harness/engine/run/worker_pool.hpp"), IsEmpty());
+  EXPECT_THAT(includes("program/x.cpp", "harness/engine/agents/coordinator.hpp"), IsEmpty());
 }
 
 // Otherwise a workload would fit only one backend.
 TEST(includes, workloads_know_contracts_only) {
   EXPECT_THAT(includes("workloads/mutex.cpp", "drivers/memory/memory.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("workloads/mutex.cpp", "harness/run/worker.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("workloads/mutex.cpp", "harness/workload.hpp"), IsEmpty());
+  EXPECT_THAT(includes("workloads/mutex.cpp", "harness/engine/run/worker.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("workloads/mutex.cpp", "harness/api/workload.hpp"), IsEmpty());
 }
 
 // A driver neither measures nor reads a clock, and knows no workload.
 TEST(includes, drivers_know_their_contract_only) {
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/stats/histogram.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/time/clock.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/base/stats/histogram.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/base/time/clock.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "workloads/mutex.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/async/loop.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/base/async/loop.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/server_test.cpp", "deploy/local/cluster.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "studies/audit/stage/message_proxy.hpp"),
               IsEmpty());
@@ -176,21 +176,21 @@ TEST(backend_names, stay_in_the_folder_of_the_backend) {
 // deploy starts servers and knows no locks.
 TEST(includes, deploy_knows_no_locks) {
   EXPECT_THAT(includes("deploy/local/probe.cpp", "drivers/redis/protocol/resp.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("deploy/local/probe.cpp", "harness/time/clock.hpp"), IsEmpty());
+  EXPECT_THAT(includes("deploy/local/probe.cpp", "harness/base/time/clock.hpp"), IsEmpty());
 }
 
-// Outside harness/time no code reads a clock or sleeps; a comment or a string may mention it.
+// Outside harness/base/time no code reads a clock or sleeps; a comment or a string may mention it.
 TEST(clocks, only_time_reads_them) {
   const std::string now = "// About.\nauto a = std::chrono::steady_clock::now();\n";
-  EXPECT_THAT(code("harness/run/x.cpp", now),
-              ElementsAre(HasSubstr("harness/run/x.cpp:2: uses steady_clock::now; only "
-                                    "harness/time reads a clock")));
-  EXPECT_THAT(code("harness/time/clock.cpp", now), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.cpp", now),
+              ElementsAre(HasSubstr("harness/engine/run/x.cpp:2: uses steady_clock::now; only "
+                                    "harness/base/time reads a clock")));
+  EXPECT_THAT(code("harness/base/time/clock.cpp", now), IsEmpty());
   EXPECT_THAT(code("deploy/local/x.cpp", "// A.\nstd::this_thread::sleep_for(1ms);\n"), SizeIs(1));
   EXPECT_THAT(code("drivers/redis/x.cpp", "// A.\nclock_gettime(CLOCK_REALTIME, &t);\n"),
               SizeIs(1));
-  EXPECT_THAT(code("harness/run/x.cpp", "// gettimeofday\nauto a = \"usleep\";\n"), IsEmpty());
-  EXPECT_THAT(code("harness/run/x.cpp", "// A.\nusing c = std::chrono::steady_clock;\n"),
+  EXPECT_THAT(code("harness/engine/run/x.cpp", "// gettimeofday\nauto a = \"usleep\";\n"), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.cpp", "// A.\nusing c = std::chrono::steady_clock;\n"),
               IsEmpty());
 }
 
@@ -198,7 +198,7 @@ TEST(processes, only_child_process_starts_them) {
   const std::string forks = "// About.\nconst pid_t pid = fork();\n";
   EXPECT_THAT(code("deploy/local/x.cpp", forks),
               ElementsAre(HasSubstr("deploy/local/x.cpp:2: calls fork; start processes with")));
-  for (const char* allowed : {"harness/base/child_process.cpp", "deploy/local/x_test.cpp",
+  for (const char* allowed : {"harness/base/process/child_process.cpp", "deploy/local/x_test.cpp",
                               "deploy/local/testing/x.cpp"}) {
     EXPECT_THAT(code(allowed, forks), IsEmpty());
   }
@@ -225,8 +225,8 @@ TEST(sizes, functions) {
     return fmt::format("// About.\nint long_one(int a,\n    int b) {{\n{}}}\n",
                        times(lines, "  f(\"}\");\n"));
   };
-  EXPECT_THAT(code("harness/run/x.cpp", with_body(67)), IsEmpty());
-  EXPECT_THAT(code("harness/run/x.cpp", with_body(68)),
+  EXPECT_THAT(code("harness/engine/run/x.cpp", with_body(67)), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.cpp", with_body(68)),
               ElementsAre(HasSubstr("x.cpp:2: long_one has 71 lines, 70 are allowed")));
 }
 
@@ -258,11 +258,11 @@ TEST(text, tabs_and_notes_to_oneself) {
 
 // Headers open with their purpose; an implementation may leave that to its header.
 TEST(opening, says_what_the_file_is) {
-  EXPECT_THAT(code("harness/run/x.hpp", "#pragma once\n"), SizeIs(2));
-  EXPECT_THAT(code("harness/run/x.hpp", "// About.\nint x;\n"), SizeIs(1));
-  EXPECT_THAT(code("harness/run/x.hpp", "// About.\n#pragma once\n"), IsEmpty());
-  EXPECT_THAT(code("harness/run/x.cpp", "int x;\n"), SizeIs(1));
-  EXPECT_THAT(code("harness/run/x.cpp", "#include <new>\n"), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.hpp", "#pragma once\n"), SizeIs(2));
+  EXPECT_THAT(code("harness/engine/run/x.hpp", "// About.\nint x;\n"), SizeIs(1));
+  EXPECT_THAT(code("harness/engine/run/x.hpp", "// About.\n#pragma once\n"), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.cpp", "int x;\n"), SizeIs(1));
+  EXPECT_THAT(code("harness/engine/run/x.cpp", "#include <new>\n"), IsEmpty());
 }
 
 // Blanked text keeps its length, so that lines and columns stay right.
@@ -302,7 +302,7 @@ TEST(verdicts, are_decided_in_one_place) {
     EXPECT_EQ(check_verdicts("program/commands/command_run.cpp", line).size(), 1U) << line;
     EXPECT_TRUE(check_verdicts("program/commands/run_test.cpp", line).empty()) << line;
   }
-  EXPECT_TRUE(check_verdicts("harness/report/verdict_view.cpp", "return tone::good;").empty());
+  EXPECT_TRUE(check_verdicts("harness/output/verdict_view.cpp", "return tone::good;").empty());
 }
 
 TEST(findings, are_not_told_apart_by_id_or_text_and_no_verdict_reads_the_bottleneck) {
@@ -312,11 +312,11 @@ TEST(findings, are_not_told_apart_by_id_or_text_and_no_verdict_reads_the_bottlen
         R"x(flaw.starts_with("INVALID"))x", R"x(why.find(" file"))x",
         R"x(string_view(e.what()).find("fewer"))x", "if (r.bottleneck) return;",
         R"x(at("/verdict/bottleneck/kind"))x"}) {
-    EXPECT_EQ(check_findings("harness/verdict/ledger.cpp", line).size(), 1U) << line;
+    EXPECT_EQ(check_findings("harness/analysis/verdict/ledger.cpp", line).size(), 1U) << line;
   }
   for (const char* line : {"m.is(finding_type::steal)", R"x(options.find("server"))x",
                            R"(return {"bottleneck_pool", {}};)"}) {
-    EXPECT_TRUE(check_findings("harness/verdict/ledger.cpp", line).empty()) << line;
+    EXPECT_TRUE(check_findings("harness/analysis/verdict/ledger.cpp", line).empty()) << line;
   }
 }
 

@@ -92,7 +92,7 @@ TEST(tree, the_harness_names_no_backend) {
     const std::string path = file.lexically_normal().generic_string();
     if (!path.starts_with("harness/") || !is_code(file) || is_for_tests(path)) continue;
     // Stored runs mark an external client only by the name of its lock.
-    if (path == "harness/report/rows/names.cpp") continue;
+    if (path == "harness/output/rows/names.cpp") continue;
     const std::string text = read(file);
     int number = 0;
     for (const std::string_view line : lines_of(text)) {

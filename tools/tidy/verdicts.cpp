@@ -20,16 +20,16 @@ const std::vector<reserved_decision>& reserved_decisions() {
   static const std::vector<reserved_decision> table = {
       // The last three color a progress bar, a checklist and the direction of a change.
       {{"tone::good"},
-       {"harness/report/verdict_view.cpp", "harness/report/text/style.hpp",
+       {"harness/output/verdict_view.cpp", "harness/output/text/style.hpp",
         "runner/console/progress.cpp", "program/commands/doctor_report.cpp",
         "studies/table/comparison/changes.cpp"},
        "only a verdict is green: use report::tone_of()"},
       {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},
-       {"harness/report/verdict_view.cpp", "harness/report/test_case.hpp",
-        "harness/report/junit/junit.cpp", "harness/report/output.cpp"},
+       {"harness/output/verdict_view.cpp", "harness/output/test_case.hpp",
+        "harness/output/junit/junit.cpp", "harness/output/output.cpp"},
        "a JUnit case gets its outcome from report::set_result()"},
       {{"at(\"held\")", "\"verdict\", \"held\"", "/verdict/held"},
-       {"harness/verdict/"},
+       {"harness/analysis/verdict/"},
        "ask the run's ledger whether the lock held: use row::lock_state()"},
       {{"return 1;", "return 3;", "? 1 : 3", "? 3 : 0"},
        // program.cpp handles exceptions, and the others return counts and numbers.

@@ -11,7 +11,7 @@
 #include "deploy/inject/local_injector.hpp"
 #include "deploy/local/ask.hpp"
 #include "deploy/local/cluster.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::inject {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "drivers/etcd/connection/channel_line.hpp"
-#include "harness/async/resolver.hpp"
+#include "harness/base/async/resolver.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -110,7 +110,7 @@ task<void> channel::pump(std::shared_ptr<channel> self) {
 // One attempt, and the conversation that comes of it. True: the server served calls and then sent
 // GOAWAY, as a proxy does that limits the requests per connection.
 task<bool> channel::connect() {
-  const config::host_port at = where_.hosts[member_];
+  const host_port at = where_.hosts[member_];
   const auto here = std::make_shared<line>(*this, at);
   line_ = here;
   const time_point limit = loop_.now() + connect_within;

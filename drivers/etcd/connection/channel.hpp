@@ -21,10 +21,10 @@
 #include "drivers/etcd/connection/grpc_session.hpp"
 #include "drivers/etcd/connection/servers.hpp"
 #include "drivers/etcd/connection/status.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/signal.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/signal.hpp"
 #include "harness/base/backoff.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark::etcd {
 
@@ -120,7 +120,7 @@ class channel final : public std::enable_shared_from_this<channel> {
   void note_error(std::string_view what);
   std::string name() const { return where_.name(); }
   // The address of the member that it uses, or tries next.
-  std::string member() const { return config::to_string(where_.hosts[member_]); }
+  std::string member() const { return lockmark::to_string(where_.hosts[member_]); }
   // What to throw when there is no connection in time.
   no_server unreachable() const;
 

@@ -13,7 +13,7 @@
 namespace lockmark::etcd {
 
 struct channel::line final : grpc_session::listener {
-  line(channel& c, const config::host_port& at)
+  line(channel& c, const host_port& at)
       : owner(c),
         wire(c.loop_, c.where_.secure),
         session(authority_of(at), c.where_.secure != nullptr, *this),

@@ -4,7 +4,7 @@
 #include "drivers/etcd/connection/channel_line.hpp"
 #include "drivers/etcd/connection/messages.hpp"
 #include "drivers/etcd/connection/paths.hpp"
-#include "harness/async/credentials.hpp"
+#include "harness/base/async/credentials.hpp"
 
 namespace lockmark::etcd {
 namespace {

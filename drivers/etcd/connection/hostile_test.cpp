@@ -7,8 +7,8 @@
 #include "drivers/etcd/connection/grpc_frames.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <stdexcept>
 
+#include "harness/api/driver.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/whole_number.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/driver.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -33,7 +33,7 @@ std::shared_ptr<const tls_context> certificates_of(const config::target& t, cons
 }  // namespace
 
 std::string servers::name() const {
-  const auto each = [](const config::host_port& h) { return config::to_string(h); };
+  const auto each = [](const host_port& h) { return lockmark::to_string(h); };
   return fmt::format("etcd://{}", joined(hosts, each, ","));
 }
 
@@ -55,7 +55,7 @@ servers servers_at(std::string_view url) {
     found.quota_share = static_cast<double>(percent) / 100;
   }
   found.nat = where.nat;
-  for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
+  for (const host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
   found.user = where.user;
   found.password = where.password;
   found.password_from = where.password_from;
@@ -66,7 +66,7 @@ servers servers_at(std::string_view url) {
 
 servers one_server_at(std::string_view url, std::size_t host, const std::string& address) {
   servers one = servers_at(url);
-  config::host_port at = one.hosts[host];
+  host_port at = one.hosts[host];
   if (!address.empty()) {
     config::target named = *config::parse_target(url);
     named.tls.server_name = config::certificate_name(named, at);
@@ -77,8 +77,8 @@ servers one_server_at(std::string_view url, std::size_t host, const std::string&
   return one;
 }
 
-std::string authority_of(const config::host_port& at) {
-  return at.is_unix_socket() ? "localhost" : config::to_string(at);
+std::string authority_of(const host_port& at) {
+  return at.is_unix_socket() ? "localhost" : lockmark::to_string(at);
 }
 
 }  // namespace lockmark::etcd

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/async/tls.hpp"
-#include "harness/config/target.hpp"
+#include "harness/base/async/tls.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::etcd {
 
@@ -16,13 +16,13 @@ namespace lockmark::etcd {
 inline constexpr double default_quota_share = 0.1;
 
 struct servers {
-  std::vector<config::host_port> hosts;  // at least one
+  std::vector<host_port> hosts;  // at least one
   std::string user;                      // empty: nobody logs in
   std::string password;
   password_source password_from;
   std::shared_ptr<const tls_context> secure;  // for HTTP/2; null: plain
   std::shared_ptr<const tls_context> secure_http1;
-  std::map<config::host_port, config::host_port> nat;  // for addresses that members advertise
+  std::map<host_port, host_port> nat;  // for addresses that members advertise
   double quota_share = default_quota_share;
 
   // The name in error sentences, without the login: "etcd://h1:2379,h2:2379".
@@ -37,6 +37,6 @@ servers servers_at(std::string_view url);
 servers one_server_at(std::string_view url, std::size_t host, const std::string& address);
 
 // The server's name in an HTTP request.
-std::string authority_of(const config::host_port& at);
+std::string authority_of(const host_port& at);
 
 }  // namespace lockmark::etcd

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -23,8 +23,8 @@ std::string complaint(const char* url) {
 
 TEST(servers, hosts_and_default_port) {
   const auto s = servers_at("etcd://a,b:2380,[::1]:5");
-  EXPECT_THAT(s.hosts, ElementsAre(config::host_port{"a", 2379}, config::host_port{"b", 2380},
-                                   config::host_port{"::1", 5}));
+  EXPECT_THAT(s.hosts, ElementsAre(host_port{"a", 2379}, host_port{"b", 2380},
+                                   host_port{"::1", 5}));
   EXPECT_EQ(s.name(), "etcd://a:2379,b:2380,[::1]:5");
   EXPECT_EQ(s.user, "");
   EXPECT_EQ(s.secure, nullptr);

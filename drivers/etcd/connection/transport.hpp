@@ -1,5 +1,5 @@
-// One TCP connection, plain or by TLS, for one use: see harness/async/stream.hpp, whose calls these
-// are.
+// One TCP connection, plain or by TLS, for one use: see harness/base/async/stream.hpp, whose calls
+// these are.
 #pragma once
 
 #include <memory>
@@ -9,8 +9,8 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/async/stream.hpp"
-#include "harness/async/tls.hpp"
+#include "harness/base/async/stream.hpp"
+#include "harness/base/async/tls.hpp"
 
 namespace lockmark::etcd {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "drivers/framing/text.hpp"
+#include "harness/api/framing.hpp"
 #include "harness/base/byte_reader.hpp"
-#include "harness/framing.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -46,7 +46,7 @@ void update(member_report& report, member_status now) {
 
 // The address in "https://host:2379". The text is the server's, so it must not get to name a
 // password file or any other URL parameter.
-std::optional<config::host_port> address_in(std::string_view url) {
+std::optional<host_port> address_in(std::string_view url) {
   if (!url.starts_with("http://") && !url.starts_with("https://")) return std::nullopt;
   const std::string authority{url.substr(url.find("//") + 2)};
   if (authority.find_first_of("?@%/,;=& ") != authority.npos) return std::nullopt;
@@ -63,11 +63,11 @@ time_point optional_deadline(time_point now, time_point deadline) {
 
 member_monitor::member_monitor(loop& l, const servers& where, depth wanted)
     : loop_(l), where_(where), depth_(wanted), tasks_(l), probe_ended_(l) {
-  for (const config::host_port& at : where.hosts) add(at);
+  for (const host_port& at : where.hosts) add(at);
 }
 
-member_monitor::source& member_monitor::add(const config::host_port& at) {
-  sources_.push_back({.where = where_, .report = {config::to_string(at)}});
+member_monitor::source& member_monitor::add(const host_port& at) {
+  sources_.push_back({.where = where_, .report = {lockmark::to_string(at)}});
   sources_.back().where.hosts = {at};
   return sources_.back();
 }
@@ -77,7 +77,7 @@ void member_monitor::add_listed_members() {
     const auto advertised = address_in(member.client_url);
     if (!advertised || sources_.size() >= max_members) continue;
     const auto mapped = where_.nat.find(*advertised);
-    const config::host_port& at = mapped == where_.nat.end() ? *advertised : mapped->second;
+    const host_port& at = mapped == where_.nat.end() ? *advertised : mapped->second;
     const auto covers = [&](const source& s) {
       return s.where.hosts.front() == at ||
              (s.report.status.member == member.id && s.quota_id == member.id);

@@ -55,7 +55,7 @@ class member_monitor {
     bool page_works = false;
   };
 
-  source& add(const config::host_port& at);
+  source& add(const host_port& at);
   void add_listed_members();
   task<void> probe_all(time_point deadline, duration patience, bool first);
   task<void> probe(source& s, time_point deadline);

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "harness/api/server_work.hpp"
 #include "harness/base/durability.hpp"
 #include "harness/base/whole_number.hpp"
-#include "harness/server_work.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -185,7 +185,7 @@ metrics_page read_page(std::string_view answer) {
   return page;
 }
 
-task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port member,
+task<metrics_page> fetch_metrics(loop& l, transport& wire, host_port member,
                                  time_point deadline) {
   metrics_page page;
   std::error_code error = co_await wire.connect(member.host, member.port, deadline);

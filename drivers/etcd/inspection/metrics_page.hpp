@@ -9,7 +9,7 @@
 
 #include "drivers/etcd/connection/servers.hpp"
 #include "drivers/etcd/connection/transport.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::etcd {
 
@@ -26,7 +26,7 @@ struct metrics_page {
 metrics_page read_page(std::string_view answer);
 
 // `wire` is a new transport with servers::secure_http1. Closing it cancels the request.
-task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port member,
+task<metrics_page> fetch_metrics(loop& l, transport& wire, host_port member,
                                  time_point deadline);
 
 // Messages that the member has received in calls: "commands" for all together, "cmd.Txn" for each
@@ -37,10 +37,11 @@ server_counters counters_in(std::string_view page);
 std::string_view member_id(std::string_view page);
 bool has_peers(std::string_view page);
 
-// Names the process that served the page as a source of the counters; see harness/server_work.hpp.
+// Names the process that served the page as a source of the counters; see
+// harness/api/server_work.hpp.
 void mark_member(std::string_view page, const std::string& address, server_counters& to);
 
-// The causes of latency on a member's page; see harness/server_work.hpp.
+// The causes of latency on a member's page; see harness/api/server_work.hpp.
 void report_member(std::string_view page, const std::string& member, server_counters& to);
 // The member's CPU time. Two addresses of one member count once.
 void report_process(std::string_view page, server_counters& to);

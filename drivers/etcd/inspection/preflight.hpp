@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "drivers/etcd/inspection/member_report.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::etcd {
 

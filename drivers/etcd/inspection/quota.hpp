@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "drivers/etcd/inspection/member_report.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::etcd {
 

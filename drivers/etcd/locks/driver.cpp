@@ -17,9 +17,9 @@
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/inspection/metrics_page.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
+#include "harness/api/server_work.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/base/process.hpp"
-#include "harness/server_work.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -68,7 +68,7 @@ class etcd_driver final : public driver {
     const bool has_room = !quota_of(members, bytes_per_grant(run_)).stop_reason;
     const work look = [&](channel& to) { return check_access(l, to, has_room, deadline, &about); };
     // The access check grants and revokes a lease, which every member writes to its log.
-    const config::host_port member = where_->hosts.at(
+    const host_port member = where_->hosts.at(
         static_cast<std::size_t>(std::ranges::find_if(members, answers) - members.begin()));
     const metrics_page before = co_await metrics_of(l, member, deadline);
     co_await in_own_channel(l, *where_, look, deadline);
@@ -142,7 +142,7 @@ class etcd_driver final : public driver {
     server_counters sum;
     const bool is_first = !std::exchange(has_counted_, true);
     const time_point probed_by = l.now() + (deadline - l.now()) / 2;
-    for (const config::host_port& member : where_->hosts) {
+    for (const host_port& member : where_->hosts) {
       const metrics_page page = co_await metrics_of(l, member, deadline);
       if (is_first) co_await look_for_balancer(l, member, page.text, probed_by);
       if (is_balanced_) co_return server_counters{};
@@ -168,14 +168,14 @@ class etcd_driver final : public driver {
     if (f) all->push_back(std::move(*f));
   }
 
-  task<metrics_page> metrics_of(loop& l, config::host_port member, time_point deadline) const {
+  task<metrics_page> metrics_of(loop& l, host_port member, time_point deadline) const {
     transport wire{l, where_->secure_http1};
     co_return co_await fetch_metrics(l, wire, std::move(member),
                                      optional_deadline(l.now(), deadline));
   }
 
   // `first_page` must outlive the task.
-  task<void> look_for_balancer(loop& l, config::host_port address, std::string_view first_page,
+  task<void> look_for_balancer(loop& l, host_port address, std::string_view first_page,
                                time_point deadline) {
     if (!has_peers(first_page)) co_return;
     // A grpc-proxy may spread the calls over all members, but shows the metrics of only one.

@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "drivers/etcd/connection/paths.hpp"
-#include "harness/async/lanes.hpp"
+#include "harness/base/async/lanes.hpp"
 
 namespace lockmark::etcd {
 namespace {

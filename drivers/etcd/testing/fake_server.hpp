@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "drivers/etcd/testing/fake_peer.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::etcd {
 

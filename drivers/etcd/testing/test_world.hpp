@@ -13,7 +13,7 @@
 #include "drivers/etcd/connection/messages.hpp"
 #include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::etcd {
 

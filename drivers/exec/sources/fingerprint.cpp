@@ -13,10 +13,10 @@
 #include "drivers/exec/sources/adapter_files.hpp"
 #include "drivers/exec/sources/library_files.hpp"
 #include "drivers/exec/sources/sha256.hpp"
-#include "harness/base/child_process.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/process/child_process.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::exec {

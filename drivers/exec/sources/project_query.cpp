@@ -6,8 +6,8 @@
 
 #include <system_error>
 
-#include "harness/base/child_process.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/process/child_process.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::exec {

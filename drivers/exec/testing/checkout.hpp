@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "drivers/exec/sources/fingerprint.hpp"
-#include "harness/base/child_process.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/process/child_process.hpp"
 
 namespace lockmark::exec {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::exec {
 

@@ -18,7 +18,7 @@
 #include <string>
 #include <thread>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace {
 

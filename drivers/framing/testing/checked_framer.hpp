@@ -1,4 +1,4 @@
-// A framer that checks the contract in harness/framing.hpp after every call.
+// A framer that checks the contract in harness/api/framing.hpp after every call.
 #pragma once
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 

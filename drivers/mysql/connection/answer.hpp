@@ -12,7 +12,7 @@
 
 #include "drivers/mysql/connection/servers.hpp"
 #include "drivers/sql/text.hpp"
-#include "harness/outcome.hpp"
+#include "harness/api/outcome.hpp"
 
 namespace lockmark::mysql {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "drivers/mysql/connection/answer.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace {
 

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "drivers/mysql/connection/servers.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 

@@ -24,8 +24,8 @@ default-libmysqlclient-dev), or configure with -DLOCKMARK_MYSQL_CLIENT=mysql for
 #include "drivers/mysql/connection/limits.hpp"
 #include "drivers/mysql/connection/tls_mariadb.hpp"
 #include "drivers/mysql/connection/tls_offer.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -19,8 +19,8 @@
 #include "drivers/mysql/connection/library_version.hpp"
 #include "drivers/mysql/connection/limits.hpp"
 #include "drivers/mysql/connection/socket_bytes.hpp"
-#include "harness/async/client_key.hpp"
-#include "harness/async/fd_watch.hpp"
+#include "harness/base/async/client_key.hpp"
+#include "harness/base/async/fd_watch.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/limits.hpp"
-#include "harness/async/credentials.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/async/resolver.hpp"
+#include "harness/base/async/credentials.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/async/resolver.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -13,9 +13,9 @@
 
 #include "drivers/mysql/connection/answer.hpp"
 #include "drivers/mysql/connection/client.hpp"
-#include "harness/async/signal.hpp"
-#include "harness/async/socket_watch.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/signal.hpp"
+#include "harness/base/async/socket_watch.hpp"
 
 namespace lockmark::mysql {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "harness/config/proxied.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::mysql {
 
@@ -129,7 +129,7 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case 2026:
       if (reports_other_name(failure.text)) {
         return told(fmt::format("TLS failed, because the certificate is not for {}; {}",
-                                where.tls.server_name, config::other_name_advice));
+                                where.tls.server_name, other_name_advice));
       }
       return told("TLS failed; check the target's tls, ca, cert, key and verify parameters");
     case 5010:

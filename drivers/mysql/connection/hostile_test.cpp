@@ -10,7 +10,7 @@
 #include "drivers/mysql/connection/limits.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::mysql {
 namespace {

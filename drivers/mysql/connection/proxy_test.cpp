@@ -3,7 +3,7 @@
 
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 #include "harness/base/session_override.hpp"
 
 namespace lockmark::mysql {

@@ -12,8 +12,8 @@
 
 #include "drivers/mysql/connection/connection.hpp"
 #include "drivers/mysql/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace {
 

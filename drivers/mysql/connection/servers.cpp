@@ -2,9 +2,9 @@
 
 #include <fmt/core.h>
 
-#include "harness/async/client_key.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/client_key.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -17,7 +17,7 @@ namespace {
 }  // namespace
 
 std::string endpoint::shown() const {
-  return fmt::format("mysql://{}/{}", to_string(config::host_port{host, port}), database);
+  return fmt::format("mysql://{}/{}", to_string(host_port{host, port}), database);
 }
 
 servers read_servers(std::string_view url) {
@@ -37,7 +37,7 @@ servers read_servers(std::string_view url) {
     refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));
   }
   check_key_passphrase(t.tls.key, t.tls.key_password);
-  for (const config::host_port& h : t.hosts) {
+  for (const host_port& h : t.hosts) {
     all.hosts.push_back({.host = h.host,
                          .port = h.port,
                          .user = t.user.empty() ? "root" : t.user,

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::mysql {
 

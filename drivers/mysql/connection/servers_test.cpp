@@ -4,7 +4,7 @@
 
 #include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 namespace {

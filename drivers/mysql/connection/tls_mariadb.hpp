@@ -21,7 +21,7 @@
 #include <string>
 
 #include "drivers/mysql/connection/lockstep_thread.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::mysql {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "drivers/mysql/testing/fake_server.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::mysql {
 namespace {

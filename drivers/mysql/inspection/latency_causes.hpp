@@ -1,8 +1,8 @@
-// Reads the causes of latency in a MySQL or MariaDB server; see harness/server_work.hpp.
+// Reads the causes of latency in a MySQL or MariaDB server; see harness/api/server_work.hpp.
 #pragma once
 
 #include "drivers/mysql/inspection/inspector.hpp"
-#include "harness/server_work.hpp"
+#include "harness/api/server_work.hpp"
 
 namespace lockmark::mysql {
 

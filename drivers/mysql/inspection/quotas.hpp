@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "drivers/mysql/inspection/inspector.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::mysql {
 

@@ -63,8 +63,8 @@ sampler::sampler(loop& l, std::vector<endpoint> hosts, std::string prefix)
       claim_name_(random_lock_name(prefix_)),
       pool_(l, [this](sample_request request) { return sample_once(std::move(request)); }) {}
 
-std::vector<config::host_port> sampler::addresses() const {
-  std::vector<config::host_port> all;
+std::vector<host_port> sampler::addresses() const {
+  std::vector<host_port> all;
   all.reserve(hosts_.size());
   for (const endpoint& where : hosts_) all.push_back({where.host, where.port});
   return all;

@@ -31,7 +31,7 @@ class sampler final : public server_sampler {
   // True if the account has an hourly quota.
   bool is_costly() const override { return metered_; }
 
-  std::vector<config::host_port> addresses() const;
+  std::vector<host_port> addresses() const;
 
  private:
   struct visit {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "drivers/mysql/connection/settings.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 

@@ -12,8 +12,8 @@
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/sql/options.hpp"
-#include "harness/base/descriptors.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/descriptors.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "drivers/mysql/connection/tables.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
 

@@ -29,7 +29,7 @@ task<outcome<nothing>> table_session::work(request r) {
 
 std::string table_session::server() const {
   const endpoint& at = pool_.connector().current_server();
-  return to_string(config::host_port{at.host, at.port});
+  return to_string(host_port{at.host, at.port});
 }
 
 traffic table_session::sent() const {

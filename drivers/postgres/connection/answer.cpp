@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 #include <libpq-fe.h>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::postgres {
 

@@ -11,7 +11,7 @@
 
 #include "drivers/postgres/connection/servers.hpp"
 #include "drivers/sql/text.hpp"
-#include "harness/outcome.hpp"
+#include "harness/api/outcome.hpp"
 
 struct pg_result;  // the library's PGresult
 

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "drivers/postgres/connection/answer.hpp"
-#include "harness/async/signal.hpp"
-#include "harness/async/socket_watch.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/signal.hpp"
+#include "harness/base/async/socket_watch.hpp"
 
 struct pg_conn;  // the library's PGconn
 

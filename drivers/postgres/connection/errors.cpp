@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "harness/config/proxied.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -92,7 +92,7 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case reason::tls:
       if (failure.text.find("does not match host name") != std::string::npos) {
         return said(fmt::format("TLS failed with sslmode={}; {}", where.sslmode,
-                                config::other_name_advice));
+                                other_name_advice));
       }
       return said(
           fmt::format("TLS failed with sslmode={}; check the target's TLS parameters, "

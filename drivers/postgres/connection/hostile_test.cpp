@@ -8,7 +8,7 @@
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/postgres.hpp"
 #include "drivers/postgres/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -12,9 +12,9 @@
 
 #include "drivers/postgres/connection/connection.hpp"
 #include "drivers/postgres/connection/wire_bytes.hpp"
-#include "harness/async/credentials.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/async/resolver.hpp"
+#include "harness/base/async/credentials.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/async/resolver.hpp"
 #include "harness/base/session_override.hpp"
 
 namespace lockmark::postgres {

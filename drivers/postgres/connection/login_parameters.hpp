@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::postgres {
 

@@ -14,8 +14,8 @@
 
 #include "drivers/postgres/connection/connection.hpp"
 #include "drivers/postgres/testing/fake_server.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace {
 

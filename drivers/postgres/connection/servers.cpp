@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "harness/async/client_key.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/client_key.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -32,7 +32,7 @@ std::vector<std::string> option_words(std::string_view text) {
 }  // namespace
 
 std::string endpoint::shown() const {
-  return fmt::format("postgres://{}/{}", to_string(config::host_port{host, port}), database);
+  return fmt::format("postgres://{}/{}", to_string(host_port{host, port}), database);
 }
 
 std::optional<std::string> endpoint::startup_setting(std::string_view name) const {
@@ -67,7 +67,7 @@ std::vector<endpoint> read_servers(std::string_view url) {
   const bool has_user = !login["user"].empty();
   const std::string user = has_user ? login["user"] : "postgres";
   std::vector<endpoint> all;
-  for (const config::host_port& h : t.hosts) {
+  for (const host_port& h : t.hosts) {
     all.push_back({.host = h.host,
                    .port = h.port,
                    .user = user,

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "drivers/postgres/connection/login_parameters.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::postgres {
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "drivers/postgres/connection/route.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::postgres {
 

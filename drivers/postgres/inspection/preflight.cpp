@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "harness/base/descriptors.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/descriptors.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::postgres {
 namespace {

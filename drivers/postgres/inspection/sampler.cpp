@@ -53,8 +53,8 @@ sampler::sampler(loop& l, std::vector<endpoint> hosts, const names& run)
       claim_id_(advisory_id(run.run, " survey", run.prefix)),
       pool_(l, [this](sample_request request) { return sample_once(std::move(request)); }) {}
 
-std::vector<config::host_port> sampler::addresses() const {
-  std::vector<config::host_port> all;
+std::vector<host_port> sampler::addresses() const {
+  std::vector<host_port> all;
   all.reserve(hosts_.size());
   for (const endpoint& where : hosts_) all.push_back({host_to_resolve(where), where.port});
   return all;
@@ -79,7 +79,7 @@ task<server_sample> sampler::sample_once(sample_request request) {
   if (!c.connected()) co_return found;
   const bool is_identified = !found.id.empty();
   if (!is_identified && hosts_.size() > 1) {
-    found.id = found.leader = to_string(config::host_port{here.where.host, here.where.port});
+    found.id = found.leader = to_string(host_port{here.where.host, here.where.port});
   }
   if (!request.in_survey) co_return found;
   if (!is_identified) {

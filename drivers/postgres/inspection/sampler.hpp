@@ -29,7 +29,7 @@ class sampler final : public server_sampler {
   task<server_sample> sample(sample_request request) override;
   task<void> end_survey() override;
 
-  std::vector<config::host_port> addresses() const;
+  std::vector<host_port> addresses() const;
 
  private:
   struct visit {

@@ -12,7 +12,7 @@
 #include "deploy/local/settings.hpp"
 #include "deploy/local/state_counts.hpp"
 #include "drivers/postgres/backend.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::local {
 namespace {

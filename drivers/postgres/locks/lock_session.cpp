@@ -33,7 +33,7 @@ task<outcome<nothing>> lock_session::work(request r) {
 
 std::string lock_session::server() const {
   const endpoint& at = pool_.connector().current_server();
-  return to_string(config::host_port{at.host, at.port});
+  return to_string(host_port{at.host, at.port});
 }
 
 traffic lock_session::sent() const {

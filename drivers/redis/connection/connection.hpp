@@ -21,7 +21,7 @@
 #include "drivers/redis/connection/topology_cache.hpp"
 #include "drivers/redis/protocol/resp.hpp"
 #include "drivers/redis/protocol/script.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::redis {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "drivers/redis/connection/connection.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/wait_queue.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/wait_queue.hpp"
 
 namespace lockmark::redis {
 

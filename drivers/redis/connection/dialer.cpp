@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "harness/async/resolver.hpp"
-#include "harness/config/proxied.hpp"
+#include "harness/base/async/resolver.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::redis {
 

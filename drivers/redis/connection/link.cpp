@@ -8,7 +8,7 @@
 
 #include "drivers/redis/connection/multiplexer.hpp"
 #include "drivers/redis/protocol/replies.hpp"
-#include "harness/async/credentials.hpp"
+#include "harness/base/async/credentials.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -10,14 +10,13 @@
 
 #include "drivers/redis/connection/target.hpp"
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/async/stream.hpp"
-#include "harness/async/tls.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/stream.hpp"
+#include "harness/base/async/tls.hpp"
 #include "harness/base/backoff.hpp"
-#include "harness/driver.hpp"
 
 namespace lockmark::redis {
 
-using config::host_port;
 
 class lane;
 class multiplexers;

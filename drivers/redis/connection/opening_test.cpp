@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "drivers/redis/redis.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/socket_call.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/socket_call.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -11,7 +11,7 @@
 #include <mutex>
 
 #include "drivers/redis/connection/topology_cache.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 

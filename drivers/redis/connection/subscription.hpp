@@ -16,8 +16,8 @@
 #include "drivers/call_limits.hpp"
 #include "drivers/redis/connection/link.hpp"
 #include "drivers/redis/connection/topology_cache.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/signal.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/signal.hpp"
 
 namespace lockmark::redis {
 

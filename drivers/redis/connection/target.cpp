@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -2,8 +2,8 @@
 // target URL names one, or several that know nothing of each other: redis+independent has a server
 // of each, redis+clusters a node of each Cluster.
 //
-// harness/config/target.hpp parses URLs; this adds the meaning of their parts for Redis, and reads
-// the files of certificates.
+// harness/job/target/target.hpp parses URLs; this adds the meaning of their parts for Redis, and
+// reads the files of certificates.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/async/tls.hpp"
-#include "harness/config/target.hpp"
+#include "harness/base/async/tls.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::redis {
 

@@ -2,12 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::redis {
 namespace {
 
-using config::host_port;
 
 target only(std::string_view url) {
   const auto all = parse_targets(url);

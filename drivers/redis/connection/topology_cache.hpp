@@ -13,7 +13,7 @@
 
 #include "drivers/redis/connection/link.hpp"
 #include "drivers/redis/protocol/cluster_map.hpp"
-#include "harness/async/signal.hpp"
+#include "harness/base/async/signal.hpp"
 
 namespace lockmark::redis {
 

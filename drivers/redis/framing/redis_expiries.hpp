@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
 
 namespace lockmark::framing {
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <set>
 
-#include "harness/async/lanes.hpp"
-#include "harness/config/proxied.hpp"
+#include "harness/base/async/lanes.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -54,7 +54,7 @@ std::map<host_port, std::string> keys_by_primary(const topology_report& report,
 }
 
 bool mentions_other_name(std::string_view text) {
-  return text.find(config::other_name_advice) != text.npos;
+  return text.find(other_name_advice) != text.npos;
 }
 
 }  // namespace

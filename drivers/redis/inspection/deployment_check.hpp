@@ -6,7 +6,7 @@
 
 #include "drivers/redis/inspection/primary_poll.hpp"
 #include "drivers/redis/inspection/server_census.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::redis {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "drivers/redis/protocol/replies.hpp"
-#include "harness/async/lanes.hpp"
+#include "harness/base/async/lanes.hpp"
 
 namespace lockmark::redis {
 namespace {

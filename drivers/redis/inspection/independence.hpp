@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "drivers/redis/connection/connection.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::redis {
 

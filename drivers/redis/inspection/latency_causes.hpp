@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/server_work.hpp"
+#include "harness/api/server_work.hpp"
 
 namespace lockmark::redis {
 

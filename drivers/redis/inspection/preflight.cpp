@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "harness/base/descriptors.hpp"
+#include "harness/base/process/descriptors.hpp"
 
 namespace lockmark::redis {
 namespace {

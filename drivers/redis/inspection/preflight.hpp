@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "drivers/redis/protocol/replies.hpp"
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 
 namespace lockmark::redis {
 

@@ -8,7 +8,7 @@
 #include "drivers/redis/connection/topology_cache.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "drivers/redis/protocol/slot.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

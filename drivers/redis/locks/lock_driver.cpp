@@ -15,9 +15,9 @@
 #include "drivers/redis/locks/watchdog.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "drivers/redis/redis.hpp"
-#include "harness/async/lanes.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/async/lanes.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::redis {
 namespace {

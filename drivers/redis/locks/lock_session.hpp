@@ -22,8 +22,8 @@
 #include "drivers/redis/connection/multiplexer.hpp"
 #include "drivers/redis/connection/sentinel_watch.hpp"
 #include "drivers/redis/protocol/key_names.hpp"
-#include "harness/async/lanes.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/lanes.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::redis {
 

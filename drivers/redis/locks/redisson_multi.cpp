@@ -20,7 +20,7 @@
 #include "drivers/redis/locks/majority.hpp"
 #include "drivers/redis/locks/redisson_session.hpp"
 #include "drivers/redis/redis.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -8,7 +8,7 @@
 #include "deploy/local/versions.hpp"
 #include "drivers/redis/testing/fake_server.hpp"
 #include "drivers/redis/testing/test_servers.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "harness/async/lanes.hpp"
+#include "harness/base/async/lanes.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "drivers/redis/connection/connection.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/signal.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/signal.hpp"
 
 namespace lockmark::redis {
 

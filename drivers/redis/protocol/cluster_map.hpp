@@ -9,11 +9,10 @@
 #include <vector>
 
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::redis {
 
-using config::host_port;
 
 // "MOVED 3999 127.0.0.1:6381": ask there from now on. "ASK ...": ask there this time.
 struct redirection {

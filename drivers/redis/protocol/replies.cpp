@@ -139,11 +139,11 @@ std::uint64_t number_in(std::string_view text) {
   return n;
 }
 
-std::optional<config::host_port> parse_master_address(const reply& r) {
+std::optional<host_port> parse_master_address(const reply& r) {
   if (r.parts.size() != 2 || r.parts[0].text.empty()) return std::nullopt;
   const auto port = whole_number<std::uint16_t>(r.parts[1].text);
   if (!port || *port == 0) return std::nullopt;
-  return config::host_port{r.parts[0].text, *port};
+  return host_port{r.parts[0].text, *port};
 }
 
 bool is_master(const reply& role) {

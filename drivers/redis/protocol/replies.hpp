@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::redis {
 
@@ -53,7 +53,7 @@ std::string_view setting_in(const reply& said);
 std::uint64_t number_in(std::string_view text);
 
 // The answer to SENTINEL get-master-addr-by-name. Nothing: the sentinel knows no such master.
-std::optional<config::host_port> parse_master_address(const reply& r);
+std::optional<host_port> parse_master_address(const reply& r);
 
 // The answer to ROLE: whether this server takes writes.
 bool is_master(const reply& role);

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "drivers/redis/protocol/resp.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::redis {
 

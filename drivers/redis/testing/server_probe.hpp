@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/target.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark::redis {
 

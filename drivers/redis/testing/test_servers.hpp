@@ -10,7 +10,7 @@
 
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::redis {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::sql {
 

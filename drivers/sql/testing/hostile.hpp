@@ -7,7 +7,7 @@
 
 #include "drivers/sql/testing/drivers.hpp"
 #include "drivers/sql/text.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::sql {
 

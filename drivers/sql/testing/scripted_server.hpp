@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::sql {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "drivers/sql/testing/drivers.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::sql {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "drivers/zookeeper/connection/relay.hpp"
-#include "harness/async/credentials.hpp"
-#include "harness/async/resolver.hpp"
+#include "harness/base/async/credentials.hpp"
+#include "harness/base/async/resolver.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -144,7 +144,7 @@ void dialer::fail(const connection_failure& why) {
   if (!why.is_refusal) return;
   refusal_ = where_.hosts.size() == 1
                  ? why.text
-                 : fmt::format("on {}, {}", config::to_string(server()), why.text);
+                 : fmt::format("on {}, {}", lockmark::to_string(server()), why.text);
 }
 
 // Every attempt starts a SASL login, which is to blame only if it has stalled.

@@ -14,8 +14,8 @@
 #include "drivers/zookeeper/connection/connection_failure.hpp"
 #include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/connection/sockets.hpp"
-#include "harness/async/background_call.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/background_call.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::zookeeper {
 

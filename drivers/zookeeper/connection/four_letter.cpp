@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "drivers/zookeeper/connection/server_stream.hpp"
-#include "harness/async/scope.hpp"
+#include "harness/base/async/scope.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

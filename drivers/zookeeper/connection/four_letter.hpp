@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "drivers/zookeeper/connection/servers.hpp"
-#include "harness/async/loop.hpp"
+#include "harness/base/async/loop.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -21,10 +21,10 @@
 #include "drivers/call_limits.hpp"
 #include "drivers/zookeeper/connection/dialer.hpp"
 #include "drivers/zookeeper/connection/session_socket.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/signal.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/signal.hpp"
 
 struct _zhandle;
 

@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "drivers/zookeeper/connection/handle.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

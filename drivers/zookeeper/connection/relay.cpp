@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "drivers/zookeeper/connection/frames.hpp"
-#include "harness/async/scope.hpp"
-#include "harness/async/socket_call.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/socket_call.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

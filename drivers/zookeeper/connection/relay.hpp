@@ -10,7 +10,7 @@
 
 #include "drivers/zookeeper/connection/sasl_client.hpp"
 #include "drivers/zookeeper/connection/server_stream.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::zookeeper {
 

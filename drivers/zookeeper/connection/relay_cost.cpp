@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "harness/async/tls.hpp"
+#include "harness/base/async/tls.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::zookeeper {

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <vector>
 
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "drivers/zookeeper/connection/connection_failure.hpp"
 #include "drivers/zookeeper/connection/servers.hpp"
-#include "harness/async/tls.hpp"
+#include "harness/base/async/tls.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "harness/async/tls.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/tls.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/proxied.hpp"
-#include "harness/driver.hpp"
+#include "harness/job/target/proxied.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -64,7 +64,7 @@ std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const 
 }
 
 // A server keeps the name that `nat` translates, whichever address is listed.
-std::string own_name(const config::target& where, const config::host_port& listed) {
+std::string own_name(const config::target& where, const host_port& listed) {
   for (const auto& [server, reached] : where.nat) {
     if (reached == listed) return server.host;
   }
@@ -78,7 +78,7 @@ const char* name_of(sasl_mechanism mechanism) {
 }
 
 std::string servers::host_list() const {
-  return joined(hosts, [](const config::host_port& h) { return to_string(h); }, ",");
+  return joined(hosts, [](const host_port& h) { return to_string(h); }, ",");
 }
 
 std::string servers::name() const {
@@ -90,13 +90,13 @@ servers servers_at(std::string_view url) {
   if (!parsed) refuse(parsed.error().sentence);
   const config::target& where = *parsed;
   if (where.scheme != "zookeeper") refuse("has the wrong scheme");
-  if (std::ranges::any_of(where.hosts, &config::host_port::is_unix_socket))
+  if (std::ranges::any_of(where.hosts, &host_port::is_unix_socket))
     refuse("names a Unix socket, but ZooKeeper listens only on TCP");
   servers found;
   found.sasl = mechanism_of(where);
   if (where.user.empty() != where.password.empty())
     refuse("has a user without a password, or a password without a user");
-  for (const config::host_port& host : where.hosts) {
+  for (const host_port& host : where.hosts) {
     const std::string name = own_name(where, host);
     // ZooKeeper servers expect this constant in place of their name.
     const std::string sasl_host = found.sasl == sasl_mechanism::digest_md5 ? "zk-sasl-md5" : name;

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/target.hpp"
+#include "harness/job/target/target.hpp"
 
 namespace lockmark {
 class tls_context;
@@ -16,7 +16,7 @@ class tls_context;
 namespace lockmark::zookeeper {
 
 // The address to connect to, and the identity that the server there must prove.
-struct server_address : config::host_port {
+struct server_address : host_port {
   std::shared_ptr<const tls_context> tls{};  // null: plain text
   std::string sasl_host{};                   // the host part of its Kerberos principal
 };

@@ -2,8 +2,8 @@
 
 #include <gmock/gmock.h>
 
-#include "harness/async/tls.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/tls.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -7,9 +7,9 @@
 #include <cerrno>
 
 #include "drivers/zookeeper/connection/session_socket.hpp"
-#include "harness/async/fd_watch.hpp"
-#include "harness/async/resolver.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
+#include "harness/base/async/fd_watch.hpp"
+#include "harness/base/async/resolver.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

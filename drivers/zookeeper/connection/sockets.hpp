@@ -6,8 +6,8 @@
 #include <string>
 #include <system_error>
 
-#include "harness/async/loop.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/async/loop.hpp"
+#include "harness/base/unique_fd.hpp"
 
 namespace lockmark::zookeeper {
 

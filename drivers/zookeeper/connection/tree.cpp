@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "drivers/zookeeper/connection/paths.hpp"
-#include "harness/async/lanes.hpp"
+#include "harness/base/async/lanes.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

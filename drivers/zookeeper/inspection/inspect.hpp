@@ -4,7 +4,7 @@
 
 #include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/inspection/statistics.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "drivers/zookeeper/inspection/quota.hpp"
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 
 namespace lockmark::zookeeper {
 

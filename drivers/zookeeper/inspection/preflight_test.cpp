@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/server_work.hpp"
+#include "harness/api/server_work.hpp"
 
 namespace lockmark::zookeeper {
 

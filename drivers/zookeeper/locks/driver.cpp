@@ -14,7 +14,7 @@
 #include "drivers/zookeeper/inspection/inspect.hpp"
 #include "drivers/zookeeper/inspection/preflight.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
-#include "harness/base/process.hpp"
+#include "harness/base/process/process.hpp"
 #include "harness/base/whole_number.hpp"
 
 namespace lockmark::zookeeper {

@@ -49,7 +49,7 @@ class instance_session : public session {
     sum += zk_->sent();
     return sum;
   }
-  std::string server() const override { return config::to_string(zk_->server()); }
+  std::string server() const override { return lockmark::to_string(zk_->server()); }
 
  protected:
   // The connected session, or a new one if the old one has ended; null if the deadline passed

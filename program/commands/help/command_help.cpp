@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/option.hpp"
+#include "harness/job/option.hpp"
 #include "program/commands/help/topics.hpp"
 #include "program/options/commands.hpp"
 #include "runner/console/terminal.hpp"

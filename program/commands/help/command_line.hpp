@@ -33,7 +33,7 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/templates/fill.hpp"
+#include "harness/base/templates/fill.hpp"
 #include "runner/jobs/catalogue.hpp"
 
 namespace lockmark::cli {

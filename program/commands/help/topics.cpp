@@ -9,7 +9,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/words.hpp"
-#include "harness/report/rows/figures.hpp"
+#include "harness/output/rows/figures.hpp"
 #include "program/commands/help/verdict_words.hpp"
 
 namespace lockmark::cli {

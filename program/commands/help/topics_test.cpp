@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/limits/threshold.hpp"
-#include "harness/report/rows/figures.hpp"
-#include "harness/verdict/verdict.hpp"
+#include "harness/analysis/verdict/verdict.hpp"
+#include "harness/output/limits/threshold.hpp"
+#include "harness/output/rows/figures.hpp"
 #include "studies/audit/stage/result.hpp"
 
 namespace lockmark::cli {

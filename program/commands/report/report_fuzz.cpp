@@ -8,11 +8,11 @@
 #include <cstdint>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/junit/junit.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/text/markdown.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/rows/read.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/text/markdown.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/table.hpp"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/messages.hpp"
-#include "harness/report/output.hpp"
+#include "harness/base/messages/messages.hpp"
+#include "harness/output/output.hpp"
 #include "runner/saved_command.hpp"
 
 namespace lockmark::cli {

@@ -2,11 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/junit/junit.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/run/run_text.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/table.hpp"

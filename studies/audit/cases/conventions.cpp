@@ -1,4 +1,4 @@
-// The rules of harness/driver.hpp that go beyond the lock contract. Only for built-in locks.
+// The rules of harness/api/driver.hpp that go beyond the lock contract. Only for built-in locks.
 #include <algorithm>
 
 #include "studies/audit/cases/cases.hpp"

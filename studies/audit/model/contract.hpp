@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "harness/time/clock.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::audit {
 
@@ -30,7 +30,7 @@ struct lock_contract {
   bool must_replace_session = false;   // the client must work again after its session has ended
   bool crashes_without_fault = false;  // so a fault does not explain a crash
   double early_expiry = 0;  // the share of its lease that an undisturbed hold lasts; 0: all of it
-  bool follows_conventions = false;  // those of harness/driver.hpp
+  bool follows_conventions = false;  // those of harness/api/driver.hpp
   bool compares_keys = false;        // the case repeats its steps while another key is in use
   bool is_under_load = false;        // the case is a load at full speed
 

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/provenance.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/provenance.hpp"
 #include "studies/audit/stage/result.hpp"
 
 namespace lockmark::audit {

@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/sheet/shell.hpp"
-#include "harness/report/text/escape.hpp"
-#include "harness/report/verdict_view.hpp"
-#include "harness/templates/fill.hpp"
+#include "harness/base/templates/fill.hpp"
+#include "harness/output/sheet/shell.hpp"
+#include "harness/output/text/escape.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/rows/read.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/rows/read.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {

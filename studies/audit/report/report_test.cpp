@@ -5,7 +5,7 @@
 #include <random>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/testing/rendered.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/audit/report/accepted.hpp"
 #include "studies/audit/report/formats.hpp"
 

@@ -5,9 +5,9 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {

@@ -1,5 +1,5 @@
 // The result of an audit for a terminal or a log.
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "harness/housekeeping/limits.hpp"
+#include "harness/engine/housekeeping/limits.hpp"
 #include "studies/audit/stage/bench.hpp"
 
 namespace lockmark::audit {

@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "harness/config/proxied.hpp"
+#include "harness/job/target/proxied.hpp"
 #include "studies/audit/model/checker.hpp"
 
 namespace lockmark::audit {
@@ -22,13 +22,13 @@ bool is_renewing(const subject& s, const actor& in) {
 }
 
 // The URL's hosts come first, in their order.
-std::vector<config::host_port> servers_of(const subject& s) {
+std::vector<host_port> servers_of(const subject& s) {
   const config::target target = *config::parse_target(s.target);
-  std::vector<config::host_port> all;
-  const auto add = [&all](const config::host_port& server) {
+  std::vector<host_port> all;
+  const auto add = [&all](const host_port& server) {
     if (std::ranges::count(all, server) == 0) all.push_back(server);
   };
-  for (const config::host_port& host : target.hosts) add(host);
+  for (const host_port& host : target.hosts) add(host);
   for (const auto& [announced, reached] : target.nat) add(reached);
   for (const std::string& name : s.hidden_servers) {
     const auto colon = name.rfind(':');

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/async/scope.hpp"
-#include "harness/async/wait_queue.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/wait_queue.hpp"
 #include "studies/audit/stage/key_hashes.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
 #include "studies/audit/stage/subject.hpp"

@@ -7,7 +7,7 @@
 #include <random>
 #include <thread>
 
-#include "harness/base/interrupts.hpp"
+#include "harness/base/process/interrupts.hpp"
 #include "studies/audit/stage/party.hpp"
 
 namespace lockmark::audit {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/driver.hpp"
+#include "harness/api/driver.hpp"
 #include "studies/audit/model/history.hpp"
 
 namespace lockmark::audit {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "harness/config/quantity.hpp"
+#include "harness/job/values/quantity.hpp"
 #include "studies/audit/model/holds.hpp"
 #include "studies/audit/stage/calibration.hpp"
 #include "studies/audit/stage/lifetime.hpp"

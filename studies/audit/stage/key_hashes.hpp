@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
 
 namespace lockmark::audit {
 

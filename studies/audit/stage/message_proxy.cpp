@@ -12,9 +12,9 @@
 #include <system_error>
 #include <utility>
 
-#include "harness/async/socket_watch.hpp"
-#include "harness/faults/proxy/sockets.hpp"
-#include "harness/unique_fd.hpp"
+#include "harness/base/async/socket_watch.hpp"
+#include "harness/base/unique_fd.hpp"
+#include "harness/job/faults/proxy/sockets.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -124,13 +124,12 @@ struct message_proxy::connection {
   direction down;
 };
 
-message_proxy::message_proxy(loop& l, const std::vector<config::host_port>& servers,
-                             framer_factory framing)
+message_proxy::message_proxy(loop& l, const std::vector<host_port>& servers, framer_factory framing)
     : loop_(l), framing_(std::move(framing)) {
-  for (const config::host_port& server : servers) {
+  for (const host_port& server : servers) {
     door& at = *doors_.emplace_back(std::make_unique<door>());
     at.server = faults::resolve(server.host, server.port);
-    at.name = config::to_string(server);
+    at.name = lockmark::to_string(server);
     at.bound = faults::bind_loopback(at.port);
     at.mode = proxy_mode::cut;
     change_mode(at, proxy_mode::pass);
@@ -141,7 +140,7 @@ message_proxy::message_proxy(loop& l, const std::vector<config::host_port>& serv
 message_proxy::~message_proxy() = default;
 
 std::string message_proxy::address(std::size_t server) const {
-  return config::to_string(config::host_port{"127.0.0.1", doors_.at(server)->port});
+  return lockmark::to_string(host_port{"127.0.0.1", doors_.at(server)->port});
 }
 
 std::string message_proxy::server_of(std::uint64_t connection_number) const {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/async/loop.hpp"
-#include "harness/faults/proxy/detour.hpp"
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
+#include "harness/base/async/loop.hpp"
+#include "harness/job/faults/proxy/detour.hpp"
 
 namespace lockmark::audit {
 
@@ -42,8 +42,7 @@ class message_proxy {
  public:
   // Throws std::runtime_error if a host is unknown or no port is free. Without `framing`, all
   // traffic is background, so the modes and the latency work but breakpoints do not.
-  message_proxy(loop& l, const std::vector<config::host_port>& servers,
-                framer_factory framing = {});
+  message_proxy(loop& l, const std::vector<host_port>& servers, framer_factory framing = {});
   ~message_proxy();
   message_proxy(const message_proxy&) = delete;
   message_proxy& operator=(const message_proxy&) = delete;

@@ -8,8 +8,8 @@
 #include <atomic>
 #include <thread>
 
-#include "harness/async/scope.hpp"
-#include "harness/faults/proxy/sockets.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/job/faults/proxy/sockets.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -44,7 +44,7 @@ struct message_proxies : testing::Test {
   void SetUp() override {
     door = faults::bind_loopback(port);
     listen(door.get(), 1);
-    proxy = std::make_unique<message_proxy>(l, std::vector<config::host_port>{{"127.0.0.1", port}},
+    proxy = std::make_unique<message_proxy>(l, std::vector<host_port>{{"127.0.0.1", port}},
                                             [] { return std::make_unique<byte_framer>(); });
     ASSERT_EQ(connect_client(), 0);
     server = accept_at(door);
@@ -302,7 +302,7 @@ TEST_F(message_proxies, hold_the_traffic_of_old_and_new_connections) {
 TEST_F(message_proxies, end_the_connection_if_there_is_no_server) {
   std::uint16_t unused = 0;
   const unique_fd not_listening = faults::bind_loopback(unused);
-  proxy = std::make_unique<message_proxy>(l, std::vector<config::host_port>{{"127.0.0.1", unused}});
+  proxy = std::make_unique<message_proxy>(l, std::vector<host_port>{{"127.0.0.1", unused}});
   ASSERT_EQ(connect_through(client, unused), 0);
   char byte = 0;
   bool has_ended = false;
@@ -319,7 +319,7 @@ struct message_proxies_of_two_servers : message_proxies {
     second_door = faults::bind_loopback(second_port);
     for (const int fd : {door.get(), second_door.get()}) listen(fd, 1);
     proxy = std::make_unique<message_proxy>(
-        l, std::vector<config::host_port>{{"127.0.0.1", port}, {"127.0.0.1", second_port}});
+        l, std::vector<host_port>{{"127.0.0.1", port}, {"127.0.0.1", second_port}});
     ASSERT_EQ(connect_client(), 0);
     ASSERT_EQ(connect_through(second_client, second_port), 0);
     server = accept_at(door);

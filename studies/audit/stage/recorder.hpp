@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/async/wait_queue.hpp"
+#include "harness/base/async/wait_queue.hpp"
 #include "studies/audit/model/history.hpp"
 #include "studies/audit/stage/trace.hpp"
 

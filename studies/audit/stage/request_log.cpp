@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "harness/base/redact.hpp"
-#include "harness/housekeeping/housekeeper.hpp"
+#include "harness/engine/housekeeping/housekeeper.hpp"
 #include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/server_admin.hpp"
+#include "harness/api/server_admin.hpp"
 #include "studies/audit/stage/subject.hpp"
 
 namespace lockmark::audit {

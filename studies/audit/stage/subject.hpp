@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/external_session.hpp"
-#include "harness/framing.hpp"
+#include "harness/api/external_session.hpp"
+#include "harness/api/framing.hpp"
 #include "studies/audit/model/contract.hpp"
 
 namespace lockmark::audit {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/async/loop.hpp"
-#include "harness/framing.hpp"
+#include "harness/api/framing.hpp"
+#include "harness/base/async/loop.hpp"
 
 namespace lockmark::audit {
 

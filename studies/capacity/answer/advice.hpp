@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 #include "studies/capacity/model/deployment.hpp"
 
 namespace lockmark::capacity {

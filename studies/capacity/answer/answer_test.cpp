@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/testing/rendered.hpp"
-#include "harness/trace/spool.hpp"
+#include "harness/job/trace/spool.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 

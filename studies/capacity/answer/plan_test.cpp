@@ -5,9 +5,9 @@
 
 #include <cmath>
 
-#include "harness/config/key_load.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
+#include "harness/job/key_load.hpp"
+#include "harness/job/operations.hpp"
 #include "studies/capacity/answer/advice.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"

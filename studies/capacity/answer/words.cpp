@@ -7,8 +7,8 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/operations.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/job/operations.hpp"
+#include "harness/output/text/text.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 
-#include "harness/measure/noise.hpp"
+#include "harness/measure/host/noise.hpp"
 #include "harness/measure/recorder.hpp"
 #include "studies/capacity/model/observed.hpp"
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/measure/host.hpp"
+#include "harness/measure/host/host.hpp"
 #include "studies/capacity/measure/step_meter.hpp"
 #include "studies/capacity/search/probed.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
+#include "harness/job/job.hpp"
 #include "harness/measure/pacer.hpp"
 #include "studies/capacity/measure/stepper.hpp"
 #include "studies/capacity/model/findings.hpp"

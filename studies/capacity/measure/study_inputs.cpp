@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "harness/config/redaction.hpp"
-#include "harness/run/client_demand.hpp"
-#include "harness/trace/spool.hpp"
+#include "harness/engine/run/client_demand.hpp"
+#include "harness/job/redaction.hpp"
+#include "harness/job/trace/spool.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/study.hpp"
 #include "studies/capacity/model/observed.hpp"

@@ -8,8 +8,8 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/report/testing/rendered.hpp"
+#include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/report/report.hpp"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "harness/base/noise_thresholds.hpp"
-#include "harness/effects/effects.hpp"
-#include "harness/trace/summary.hpp"
+#include "harness/job/trace/summary.hpp"
+#include "harness/output/effects/effects.hpp"
 #include "studies/capacity/model/decline.hpp"
 #include "studies/capacity/model/instability.hpp"
 #include "studies/capacity/model/key_demand.hpp"

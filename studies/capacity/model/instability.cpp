@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/median.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -5,9 +5,9 @@
 #include <functional>
 #include <unordered_map>
 
-#include "harness/run/client_demand.hpp"
-#include "harness/stats/random.hpp"
-#include "harness/trace/spool.hpp"
+#include "harness/base/stats/random.hpp"
+#include "harness/engine/run/client_demand.hpp"
+#include "harness/job/trace/spool.hpp"
 #include "studies/capacity/model/key_limit.hpp"
 #include "studies/capacity/model/observed.hpp"
 #include "studies/capacity/model/trace_queues.hpp"

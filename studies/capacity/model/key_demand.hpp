@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/trace/summary.hpp"
+#include "harness/job/job.hpp"
+#include "harness/job/trace/summary.hpp"
 #include "studies/capacity/search/objective.hpp"
 
 namespace lockmark::capacity {

@@ -7,7 +7,7 @@
 #include <cmath>
 #include <string>
 
-#include "harness/trace/spool.hpp"
+#include "harness/job/trace/spool.hpp"
 #include "studies/capacity/model/key_limit.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 #include "studies/capacity/testing/simulated_lock.hpp"

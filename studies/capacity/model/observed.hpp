@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/config/key_choice.hpp"
+#include "harness/job/values/key_choice.hpp"
 #include "studies/capacity/model/findings.hpp"
 #include "studies/capacity/model/queue_model.hpp"
 

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <vector>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <cstdint>
 
-#include "harness/trace/spool.hpp"
+#include "harness/job/trace/spool.hpp"
 #include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {

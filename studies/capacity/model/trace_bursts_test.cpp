@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <functional>
 
-#include "harness/stats/random.hpp"
-#include "harness/trace/spool.hpp"
+#include "harness/base/stats/random.hpp"
+#include "harness/job/trace/spool.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -8,7 +8,7 @@
 #include <map>
 #include <tuple>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::capacity {
 namespace {

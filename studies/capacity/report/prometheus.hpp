@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "harness/metrics/conclusion.hpp"
+#include "harness/output/metrics/conclusion.hpp"
 
 namespace lockmark::metrics {
 

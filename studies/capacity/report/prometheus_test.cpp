@@ -5,7 +5,7 @@
 
 #include <cmath>
 
-#include "harness/metrics/testing/result_pages.hpp"
+#include "harness/output/metrics/testing/result_pages.hpp"
 #include "studies/capacity/testing/sample_document.hpp"
 
 namespace lockmark::metrics {

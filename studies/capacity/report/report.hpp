@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/capacity/model/findings.hpp"
 
 namespace lockmark::capacity {

@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/capacity/report/saved_study.hpp"
 
 namespace lockmark::capacity {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/capacity/search/objective.hpp"
 
 namespace lockmark::capacity {

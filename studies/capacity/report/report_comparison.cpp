@@ -7,9 +7,9 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/provenance.hpp"
-#include "harness/report/text/formats.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/provenance.hpp"
+#include "harness/output/text/formats.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
 #include "studies/capacity/report/report_growth.hpp"

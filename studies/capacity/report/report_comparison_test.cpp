@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/testing/rendered.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 
 namespace lockmark::capacity {

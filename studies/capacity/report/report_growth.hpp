@@ -1,7 +1,7 @@
 // The tables that answer several wanted rates. Each is empty if there was only one.
 #pragma once
 
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/capacity/report/saved_study.hpp"
 
 namespace lockmark::capacity {

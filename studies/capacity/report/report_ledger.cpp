@@ -1,6 +1,6 @@
 #include "studies/capacity/report/report_ledger.hpp"
 
-#include "harness/verdict/saved.hpp"
+#include "harness/analysis/verdict/saved.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {

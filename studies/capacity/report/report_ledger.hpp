@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "harness/verdict/ledger.hpp"
+#include "harness/analysis/verdict/ledger.hpp"
 #include "studies/capacity/report/saved_study.hpp"
 
 namespace lockmark::capacity {

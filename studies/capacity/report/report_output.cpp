@@ -3,13 +3,13 @@
 #include <functional>
 #include <memory>
 
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/verdict_view.hpp"
-#include "harness/verdict/run_ledger.hpp"
-#include "harness/verdict/saved.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/report/report_ledger.hpp"
 #include "studies/capacity/report/report_pages.hpp"

@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/capacity/answer/words.hpp"
 
 namespace lockmark::capacity {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/provenance.hpp"
-#include "harness/stored/run_record.hpp"
+#include "harness/analysis/stored/run_record.hpp"
+#include "harness/output/provenance.hpp"
 
 namespace lockmark::capacity {
 

@@ -4,10 +4,10 @@
 
 #include <cmath>
 
+#include "harness/base/stats/confidence.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/config/quantity.hpp"
-#include "harness/report/rows/figures.hpp"
-#include "harness/stats/confidence.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/output/rows/figures.hpp"
 
 namespace lockmark::capacity {
 namespace {

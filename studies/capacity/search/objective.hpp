@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/config/parsed.hpp"
+#include "harness/job/values/parsed.hpp"
 
 namespace lockmark::capacity {
 

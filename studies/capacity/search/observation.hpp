@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/result/cause.hpp"
-#include "harness/stats/confidence.hpp"
-#include "harness/stats/histogram.hpp"
+#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/base/stats/confidence.hpp"
+#include "harness/base/stats/histogram.hpp"
 #include "studies/capacity/search/evidence.hpp"
 
 namespace lockmark::capacity {

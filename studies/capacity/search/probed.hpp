@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/stats/confidence.hpp"
+#include "harness/base/stats/confidence.hpp"
 #include "studies/capacity/search/rate_search.hpp"
 
 namespace lockmark::capacity {

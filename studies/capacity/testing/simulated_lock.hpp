@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "harness/base/stats/random.hpp"
 #include "harness/measure/pacer.hpp"
-#include "harness/stats/random.hpp"
 
 namespace lockmark::capacity {
 

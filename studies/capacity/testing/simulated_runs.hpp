@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/stats/random.hpp"
 #include "harness/measure/recorder.hpp"
-#include "harness/stats/random.hpp"
 #include "studies/capacity/measure/step_meter.hpp"
 #include "studies/capacity/measure/study.hpp"
 #include "studies/capacity/testing/simulated_lock.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/limits/threshold.hpp"
+#include "harness/output/limits/threshold.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/runner.hpp"
 #include "studies/gate/bench/gate_progress.hpp"

@@ -5,10 +5,10 @@
 #include <fstream>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/rows/operations.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/stats/confidence.hpp"
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/confidence.hpp"
+#include "harness/base/stats/median.hpp"
+#include "harness/output/rows/operations.hpp"
+#include "harness/output/rows/row.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
 #include "studies/gate/decision/latencies.hpp"
 #include "studies/gate/decision/metric_names.hpp"

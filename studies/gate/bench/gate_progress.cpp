@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 
 namespace lockmark::cli {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/gate/decision/decision.hpp"
 
 namespace lockmark::cli {

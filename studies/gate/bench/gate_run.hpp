@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/child_process.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/base/process/child_process.hpp"
+#include "harness/output/rows/read.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/servers/probe_memory.hpp"
 #include "studies/gate/bench/gate_side.hpp"

@@ -9,9 +9,9 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/config/redaction.hpp"
-#include "harness/config/settings.hpp"
-#include "harness/config/target.hpp"
+#include "harness/job/redaction.hpp"
+#include "harness/job/settings.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/short_options.hpp"
 

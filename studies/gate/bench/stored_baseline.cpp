@@ -9,7 +9,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/report/rows/row.hpp"
+#include "harness/output/rows/row.hpp"
 #include "runner/jobs/job_difference.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/saved_gate.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/median.hpp"
 
 namespace lockmark::gate {
 namespace {

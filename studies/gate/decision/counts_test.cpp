@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

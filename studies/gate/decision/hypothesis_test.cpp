@@ -5,7 +5,7 @@
 
 #include <cmath>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <fstream>
 
-#include "harness/stats/hlog.hpp"
+#include "harness/base/stats/hlog.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "harness/report/rows/figures.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/output/rows/figures.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/gate/decision/samples.hpp"
 
 namespace lockmark::gate {

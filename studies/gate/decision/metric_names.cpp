@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "harness/config/quantity.hpp"
-#include "harness/report/rows/figures.hpp"
+#include "harness/job/values/quantity.hpp"
+#include "harness/output/rows/figures.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,8 +4,8 @@
 #include <cmath>
 #include <functional>
 
-#include "harness/stats/median.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/median.hpp"
+#include "harness/base/stats/random.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,7 +4,7 @@
 #include <limits>
 #include <numeric>
 
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/median.hpp"
 
 namespace lockmark::gate {
 namespace {

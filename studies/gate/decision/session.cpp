@@ -4,8 +4,8 @@
 #include <cmath>
 #include <utility>
 
-#include "harness/stats/median.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/median.hpp"
+#include "harness/base/stats/random.hpp"
 #include "studies/gate/decision/counts.hpp"
 #include "studies/gate/decision/large_effects.hpp"
 

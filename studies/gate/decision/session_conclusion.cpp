@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/stats/median.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/stats/median.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/gate/decision/large_effects.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/decision/session.hpp"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/rows/figures.hpp"
+#include "harness/output/rows/figures.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 

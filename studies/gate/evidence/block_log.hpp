@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "harness/report/rows/read.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -3,9 +3,9 @@
 #include <functional>
 
 #include "harness/base/strings.hpp"
-#include "harness/limits/threshold_check.hpp"
-#include "harness/report/rows/operations.hpp"
-#include "harness/report/rows/row.hpp"
+#include "harness/output/limits/threshold_check.hpp"
+#include "harness/output/rows/operations.hpp"
+#include "harness/output/rows/row.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/limits/threshold.hpp"
-#include "harness/verdict/ledger.hpp"
+#include "harness/analysis/verdict/ledger.hpp"
+#include "harness/output/limits/threshold.hpp"
 #include "studies/gate/decision/error_rates.hpp"
 #include "studies/gate/evidence/resource_check.hpp"
 #include "studies/gate/evidence/side_changes.hpp"

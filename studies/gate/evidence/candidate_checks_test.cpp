@@ -4,11 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/limits/threshold_check.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
-#include "harness/verdict/run_ledger.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/output/limits/threshold_check.hpp"
+#include "harness/output/testing/edited.hpp"
 
 namespace lockmark::gate {
 namespace {

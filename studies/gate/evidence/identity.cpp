@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/provenance.hpp"
-#include "harness/report/text/escape.hpp"
+#include "harness/output/provenance.hpp"
+#include "harness/output/text/escape.hpp"
 
 namespace lockmark::gate {
 namespace {

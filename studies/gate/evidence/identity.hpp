@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "harness/config/job.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/config/job.hpp"
-#include "harness/report/rows/figures.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/figures.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/gate/decision/decision.hpp"
 #include "studies/gate/decision/session.hpp"
 

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/read.hpp"
+#include "harness/output/rows/read.hpp"
 #include "studies/gate/decision/decision.hpp"
 
 namespace lockmark::gate {

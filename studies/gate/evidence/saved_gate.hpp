@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-#include "harness/stored/run_record.hpp"
+#include "harness/analysis/stored/run_record.hpp"
 
 namespace lockmark::gate {
 

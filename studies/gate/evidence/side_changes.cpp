@@ -6,9 +6,9 @@
 #include <cmath>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/run/wait_text.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/stats/median.hpp"
+#include "harness/base/stats/median.hpp"
+#include "harness/output/run/wait_text.hpp"
+#include "harness/output/text/text.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/read.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::gate {
 

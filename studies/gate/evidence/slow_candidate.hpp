@@ -11,8 +11,8 @@
 #include <cmath>
 #include <optional>
 
-#include "harness/config/job.hpp"
-#include "harness/report/rows/read.hpp"
+#include "harness/job/job.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::gate {
 

@@ -3,10 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
 #include "harness/base/errors.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/output/testing/edited.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

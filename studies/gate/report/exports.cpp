@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <span>
 
-#include "harness/report/data/record.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

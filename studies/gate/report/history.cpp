@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
+#include "harness/output/data/record.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/testing/rendered.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/gate/report/exports.hpp"
 #include "studies/gate/report/trend.hpp"
 

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/report/data/record.hpp"
-#include "harness/report/junit/junit.hpp"
-#include "harness/report/output.hpp"
-#include "harness/report/provenance.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/provenance.hpp"
 #include "studies/gate/decision/error_rates.hpp"
 #include "studies/gate/decision/session.hpp"
 #include "studies/gate/evidence/identity.hpp"

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/report/data/record.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/report/verdict_view.hpp"
-#include "harness/verdict/saved.hpp"
+#include "harness/analysis/verdict/saved.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/saved_gate.hpp"
 #include "studies/gate/report/outcome.hpp"

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/gate/report/outcome_sheet.hpp"
 
 namespace lockmark::gate {

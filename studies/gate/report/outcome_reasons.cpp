@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/text/wrap.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/text/wrap.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/gate/report/outcome_reasons.hpp"
 #include "studies/gate/report/outcome_tables.hpp"
 

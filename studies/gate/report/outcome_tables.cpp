@@ -7,8 +7,8 @@
 #include <functional>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/gate/decision/metric_names.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 

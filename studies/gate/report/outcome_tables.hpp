@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string>
 
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::gate {

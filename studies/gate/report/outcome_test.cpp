@@ -8,8 +8,8 @@
 #include <filesystem>
 
 #include "harness/base/input_file.hpp"
-#include "harness/report/testing/rendered.hpp"
-#include "harness/report/text/markdown.hpp"
+#include "harness/output/testing/rendered.hpp"
+#include "harness/output/text/markdown.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {

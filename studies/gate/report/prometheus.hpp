@@ -1,7 +1,7 @@
 // The contents of gate.json as metrics.
 #pragma once
 
-#include "harness/metrics/conclusion.hpp"
+#include "harness/output/metrics/conclusion.hpp"
 
 namespace lockmark::metrics {
 

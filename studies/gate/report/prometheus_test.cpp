@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/metrics/testing/result_pages.hpp"
+#include "harness/output/metrics/testing/result_pages.hpp"
 #include "studies/gate/testing/sample_document.hpp"
 
 namespace lockmark::metrics {

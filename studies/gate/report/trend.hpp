@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "harness/report/output.hpp"
+#include "harness/output/output.hpp"
 #include "studies/gate/report/history.hpp"
 
 namespace lockmark::gate {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/stats/random.hpp"
+#include "harness/base/stats/random.hpp"
 #include "studies/gate/decision/session.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 

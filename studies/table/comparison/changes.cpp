@@ -6,7 +6,7 @@
 #include <string>
 
 #include "harness/base/strings.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/job/redaction.hpp"
 
 namespace lockmark::report {
 namespace {

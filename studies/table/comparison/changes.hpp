@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
-#include "harness/report/text/style.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/text/style.hpp"
 
 namespace lockmark::report {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/rows/cross_check.hpp"
-#include "harness/report/rows/row.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/cross_check.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::report {
 

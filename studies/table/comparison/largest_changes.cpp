@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/language.hpp"

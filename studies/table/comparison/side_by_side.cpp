@@ -7,9 +7,9 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/text/formats.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/text/formats.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/comparison/largest_changes.hpp"

@@ -1,5 +1,5 @@
 // Two tables side by side.
-#include "harness/report/testing/sample_rows.hpp"
+#include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/testing/rendered_rows.hpp"

@@ -1,7 +1,7 @@
 // The short forms of a comparison: one screen, and the top of a page.
 #include <algorithm>
 
-#include "harness/report/testing/sample_rows.hpp"
+#include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 

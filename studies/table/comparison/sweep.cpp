@@ -1,7 +1,7 @@
 // The tables and charts of `--sweep`: one line per lock over the values of a job key.
 #include <algorithm>
 
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"

@@ -6,7 +6,7 @@
 #include <span>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/language.hpp"
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/text/text.hpp"
+#include "harness/output/text/text.hpp"
 #include "studies/table/rows/columns.hpp"
 
 namespace lockmark::report {

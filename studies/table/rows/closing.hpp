@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
+#include "harness/output/rows/row.hpp"
 #include "studies/table/rows/language.hpp"
 
 namespace lockmark::report {

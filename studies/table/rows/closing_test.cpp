@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/testing/sample_rows.hpp"
+#include "harness/output/testing/sample_rows.hpp"
 
 namespace lockmark::report {
 namespace {

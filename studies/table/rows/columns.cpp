@@ -6,10 +6,10 @@
 #include <functional>
 #include <map>
 
+#include "harness/analysis/diagnosis/cause.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/verdict_view.hpp"
-#include "harness/result/cause.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/footnotes.hpp"
 #include "studies/table/rows/table.hpp"

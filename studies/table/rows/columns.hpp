@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::report {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/language.hpp"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/table/rows/footnotes.hpp"
 
 namespace lockmark::report {

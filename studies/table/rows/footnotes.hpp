@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/base/messages.hpp"
-#include "harness/report/rows/row.hpp"
+#include "harness/base/messages/messages.hpp"
+#include "harness/output/rows/row.hpp"
 
 namespace lockmark::report {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "harness/base/messages.hpp"
-#include "harness/report/text/wrap.hpp"
+#include "harness/base/messages/messages.hpp"
+#include "harness/output/text/wrap.hpp"
 
 namespace lockmark::report {
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/measure/validity.hpp"
+#include "harness/measure/host/validity.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -1,9 +1,9 @@
 // The names of external clients, and the provenance in the reports of runs.
-#include "harness/report/junit/junit.hpp"
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/testing/edited.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/edited.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {

@@ -1,5 +1,5 @@
 // The operations of mixed jobs, as a table below that of the totals.
-#include "harness/report/rows/operations.hpp"
+#include "harness/output/rows/operations.hpp"
 
 #include <algorithm>
 

@@ -4,9 +4,9 @@
 #include <functional>
 #include <iterator>
 
-#include "harness/report/output.hpp"
-#include "harness/report/text/markdown.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/text/markdown.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {

@@ -3,11 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/testing/sample_rows.hpp"
-#include "harness/report/text/markdown.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/sample_rows.hpp"
+#include "harness/output/text/markdown.hpp"
 #include "studies/table/rows/table.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 

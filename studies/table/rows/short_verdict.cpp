@@ -5,8 +5,8 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/report/text/text.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/text/text.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/findings.hpp"
 
 namespace lockmark::report {

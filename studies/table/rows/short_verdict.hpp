@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/rows/row.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::report {
 

@@ -1,13 +1,13 @@
 // Emphasis: only on what deserves it, none by default, and without disturbing columns.
-#include "harness/report/text/style.hpp"
+#include "harness/output/text/style.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/run/run_text.hpp"
-#include "harness/report/testing/sample_rows.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
+#include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/testing/sample_result.hpp"
+#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/rows/table.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/data/record.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/data/record.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/summary.hpp"
 
 namespace lockmark::report {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "harness/report/output.hpp"
-#include "harness/report/rows/row.hpp"
-#include "harness/report/sheet/sheet.hpp"
+#include "harness/output/output.hpp"
+#include "harness/output/rows/row.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "studies/table/rows/language.hpp"
 
 namespace lockmark::report {

@@ -11,8 +11,8 @@
 #include <sstream>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/testing/sample_rows.hpp"
-#include "harness/report/verdict_view.hpp"
+#include "harness/output/testing/sample_rows.hpp"
+#include "harness/output/verdict_view.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {

@@ -1,7 +1,7 @@
 // For tests: short ways to render rows.
 #pragma once
 
-#include "harness/report/testing/rendered.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {

@@ -1,0 +1,121 @@
+#include "harness/analysis/diagnosis/error_verdict.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/analysis/diagnosis/excuses.hpp"
+#include "harness/analysis/diagnosis/failure_causes.hpp"
+#include "harness/api/external_session.hpp"
+
+namespace lockmark::run {
+namespace {
+
+// Each kind of call is judged separately, so that many good renewals cannot hide failed acquires.
+bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
+  return failed >= fewest_failures &&
+         static_cast<double>(failed) >= max_failed_share * static_cast<double>(all);
+}
+
+// A long outage or a call that hangs produces few failures, so their time is judged too.
+double failing_time_share(const result& r) {
+  const auto client_ns = static_cast<double>(r.window_ns) * r.job.active_clients();
+  return client_ns > 0 ? static_cast<double>(unexcused_trouble(r).errors.failed_ns) / client_ns : 0;
+}
+
+// One failed release can lock out all other clients, whose attempts then time out without an error.
+double outage_share(const result& r) {
+  if (r.window_ns <= 0 || r.totals.counts.answered() == 0) return 0;
+  return static_cast<double>(r.progress.longest_outage_ns) / static_cast<double>(r.window_ns);
+}
+
+std::optional<message> lost_time(const result& r) {
+  for (const auto& [id, share] : {std::pair{"failed_time", failing_time_share(r)},
+                                  std::pair{"outage_with_errors", outage_share(r)}}) {
+    if (share <= most_share) continue;
+    return message{id, {fmt::format("{:.0f}", 100 * std::min(1.0, share))}};
+  }
+  return hung_clients_of(r);
+}
+
+}  // namespace
+
+std::optional<message> hung_clients_of(const result& r) {
+  const std::uint64_t hung = r.totals.errors.hung_clients;
+  if (hung == 0) return std::nullopt;
+  return message{"hung_clients", {fmt::to_string(hung), fmt::to_string(r.job.clients_in_all())}};
+}
+
+error_verdict judge_errors(const result& r) {
+  const tally& n = r.totals.counts;
+  const error_counts& errors = r.totals.errors;
+  const auto failed_releases = [](const tally& t) {
+    return t[counter::release_doubt] + t[counter::release_unavailable];
+  };
+  const std::uint64_t releases = r.lock_has.has(feature::optimistic) ? 0 : n[counter::granted];
+  const std::uint64_t renewals = n[counter::renewals] + n[counter::renewals_lost];
+  error_verdict v;
+  // A failed write in the lock's own transaction also fails its release.
+  const write_tally& writes = r.totals.writes.endings;
+  std::uint64_t failed_writes = writes[write_ending::failed] + writes[write_ending::in_doubt];
+  if (r.rows.place != row_place::second_target)
+    failed_writes -= std::min(failed_writes, failed_releases(n));
+  v.failed = n.failed_attempts() + failed_releases(n) + errors.failed_renewals + failed_writes;
+  v.operations = n.attempts() + ((r.job.writes() ? 2 : 1) * releases) + renewals;
+  if (errors.texts.empty()) return v;
+  const trouble own = unexcused_trouble(r);
+  v.unexpected = !own.errors.texts.empty();
+  failed_writes = std::min(failed_writes, own.errors.total());
+  v.many = v.unexpected &&
+           (exceeds_failed_share(own.counts.failed_attempts(), n.attempts() - n.failed_attempts() +
+                                                                   own.counts.failed_attempts()) ||
+            exceeds_failed_share(failed_releases(own.counts), releases) ||
+            exceeds_failed_share(own.errors.failed_renewals, renewals) ||
+            exceeds_failed_share(failed_writes, releases) || lost_time(r).has_value());
+  const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
+  const std::string count = fmt::to_string(top.count);
+  if (v.many && v.failed > 0) {
+    const std::uint64_t failed = own.counts.failed_attempts() + failed_releases(own.counts) +
+                                 own.errors.failed_renewals + failed_writes;
+    v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
+                        {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};
+  } else {
+    v.summary = message{"some_errors", {top.text, count, fmt::to_string(errors.total())}};
+  }
+  return v;
+}
+
+void apply_error_verdict(result& r) {
+  const auto& texts = r.totals.errors.texts;
+  const auto cause = std::ranges::find_if(texts, &error_counts::entry::from_driver);
+  // The short summary leaves out the part about the clean-up, so the cause goes before it.
+  const std::size_t end = std::min(r.leftovers_at, r.why.size());
+  const std::size_t leftovers_size = r.why.size() - end;
+  if (r.how == ending::server_lost && cause != texts.end() && r.why.find(cause->text) >= end) {
+    if (client_hangs(r)) {
+      r.why.replace(0, end, "the lock client hangs, although its server still replies");
+    } else if (cause->text == no_external_reply && r.server_replied == false) {
+      r.why = fmt::format("{}, and {}", cause->text, r.why);
+    } else if (cause->text == no_external_reply) {
+      r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
+    } else if (r.server_replied == true) {
+      r.why.replace(0, end,
+                    "every call of the lock client fails, although its server replies; most common "
+                    "error: " +
+                        cause->text);
+    } else {
+      r.why.insert(end, "; most common error: " + cause->text);
+    }
+  }
+  if (leftovers_size > 0) r.leftovers_at = r.why.size() - leftovers_size;
+  const error_verdict v = judge_errors(r);
+  if (!v.many || !v.summary) return;
+  r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;
+  r.verdict.valid = r.verdict.only_noise = false;
+  std::vector<message>& reasons = r.verdict.reasons;
+  reasons.insert(reasons.begin(), *v.summary);
+  if (auto lost = lost_time(r)) reasons.insert(reasons.begin() + (v.failed > 0 ? 1 : 0), *lost);
+}
+
+}  // namespace lockmark::run

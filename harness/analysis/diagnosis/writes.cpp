@@ -1,0 +1,206 @@
+#include "harness/analysis/diagnosis/writes.hpp"
+
+#include <fmt/format.h>
+
+#include "harness/analysis/diagnosis/loss_causes.hpp"
+#include "harness/analysis/diagnosis/phrases.hpp"
+#include "harness/analysis/diagnosis/wait_analysis.hpp"
+#include "harness/analysis/json_values.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/job/operations.hpp"
+
+namespace lockmark::run {
+namespace {
+
+struct stock_audit {
+  std::uint64_t overwritten = 0;
+  std::uint64_t overwritten_in_doubt = 0;  // not among those, because no client relied on them
+  std::uint64_t unreported = 0;            // by participants that died
+  std::uint64_t missing = 0;               // acknowledged but gone; commits in doubt may hide more
+  std::uint64_t unexplained = 0;           // in the database, but neither acknowledged nor in doubt
+  std::uint64_t oversold = 0;
+
+  explicit stock_audit(const result& r) {
+    if (!r.rows.counted) return;
+    const auto excess = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
+    const stock_totals& rows = *r.rows.counted;
+    const write_totals& told = r.totals.writes;
+    overwritten = excess(rows.commits, rows.sold);
+    missing = excess(told.acknowledged_rows, rows.commits);
+    // A commit can end after its client has timed out or died, and so after the release.
+    const std::uint64_t in_doubt =
+        told.doubtful_rows + (r.found.orphaned * config::most_keys_per_attempt(r.job));
+    overwritten_in_doubt =
+        std::min({overwritten, in_doubt, excess(rows.commits, told.acknowledged_rows)});
+    overwritten -= overwritten_in_doubt;
+    oversold = excess(rows.oversold, overwritten_in_doubt);
+    if (r.job.stock > 0 && told.acknowledged_rows / r.job.key_count() >= r.job.stock)
+      oversold = std::max(oversold, told.acknowledged_rows - (r.job.stock * r.job.key_count()));
+    const std::uint64_t unknown = excess(rows.commits, told.acknowledged_rows + told.doubtful_rows);
+    unreported = r.absent_share > 0 ? unknown : 0;
+    unexplained =
+        excess(rows.sold, rows.commits) + (r.how == ending::complete ? unknown - unreported : 0);
+  }
+
+  std::uint64_t lost() const { return overwritten + missing; }
+};
+
+message count_losses(const stock_audit& audit) {
+  const std::string lost = fmt::to_string(audit.lost());
+  if (audit.missing > 0) return {"writes_missing", {lost, fmt::to_string(audit.missing)}};
+  if (audit.oversold > 0) return {"writes_oversold", {fmt::to_string(audit.oversold), lost}};
+  if (audit.lost() == 1) return {"writes_lost_one", {}};
+  return {"writes_lost", {lost}};
+}
+
+message describe_losses(const stock_audit& audit, const std::vector<std::string>& causes) {
+  message losses = count_losses(audit);
+  const bool is_plain = audit.lost() > 1 && audit.missing + audit.oversold == 0;
+  if (is_plain && causes == std::vector<std::string>{"early_release"})
+    return {"writes_lost_early", losses.values};
+  for (const std::string& cause : causes) losses.values.push_back("loss_" + cause);
+  return losses;
+}
+
+json conflicts_json(const error_counts& conflicts) {
+  json all = json::array();
+  for (const auto& each : conflicts.texts)
+    all.push_back({{"text", each.text}, {"count", each.count}});
+  return all;
+}
+
+// Whether a queue built up that chance and the length of one operation do not explain. With enough
+// clients, the lock can keep up with the arrivals while the database does not.
+bool commits_fell_behind(const result& r) {
+  const write_totals& w = r.totals.writes;
+  if (!w.operation || r.window_ns <= 0 || !r.job.arrives_by_rate() || r.paced ||
+      !r.job.faults.empty())
+    return false;
+  const auto due = static_cast<double>(w.endings[write_ending::committed]);
+  const double usual_ns = r.totals[series::hold].mean_ns() - (w.calls ? w.calls->mean_ns() : 0) +
+                          static_cast<double>(w.operation->min_ns());
+  const double in_progress = due * std::max(0.0, usual_ns) / static_cast<double>(r.window_ns);
+  return due - static_cast<double>(w.commits) > in_progress + (3 * std::sqrt(due));
+}
+
+json operation_quantiles(const result& r) {
+  write_totals w = r.totals.writes;
+  w.failed.merge(r.totals.failed_response.times);
+  const auto failed = r.responses().censored + static_cast<std::int64_t>(w.endings.unsuccessful());
+  return over_all_attempts({w.operation_times(), failed, &w.failed}, {}, r.job.seed,
+                           r.totals.longest_uncounted);
+}
+
+}  // namespace
+
+void judge_writes(result& r) {
+  const stock_audit audit(r);
+  r.totals.writes.commits += static_cast<std::uint64_t>(static_cast<double>(audit.unreported) /
+                                                        config::mean_keys_per_attempt(r.job));
+  r.found.lost_updates += r.rows.is_control ? audit.missing : audit.lost();
+  if (audit.unexplained > 0)
+    r.shortfalls.push_back({"writes_unexplained", {fmt::to_string(audit.unexplained)}});
+}
+
+std::optional<message> why_writes_untested(const result& r) {
+  if (!r.job.writes()) return std::nullopt;
+  if (!r.rows.counted) return message{"untested_uncounted", {}};
+  if (r.rows.counted->commits == 0) return message{"untested_no_commit", {}};
+  if (r.rows.is_control) return message{"untested_control", {}};
+  return std::nullopt;
+}
+
+double selling_time_s(const result& r) {
+  const write_totals& w = r.totals.writes;
+  if (w.endings[write_ending::sold_out] == 0 || w.last_commit_ns == 0) return r.window_s();
+  return to_seconds(duration{w.last_commit_ns - r.window_start_ns});
+}
+
+std::optional<cause> find_sell_out(const result& r) {
+  if (r.job.burst > 0 ||
+      is_most(r.attempts() - r.totals.writes.endings[write_ending::sold_out], r.attempts()))
+    return std::nullopt;
+  return cause{cause_kind::none, {"bottleneck_sold_out", {}}, resource::keys};
+}
+
+std::optional<cause> find_hot_row(const result& r) {
+  if (r.rows.place != row_place::only_rows || r.found.waits.contended > 0 ||
+      r.totals[series::service].empty())
+    return std::nullopt;
+  const auto queued_ns = [&r](series s) {
+    return r.totals[s].mean_ns() - static_cast<double>(r.totals[s].min_ns());
+  };
+  // By Little's law, this many updates of one row were queuing on average.
+  const double queue =
+      busiest_key_share(r, std::max(queued_ns(series::service), queued_ns(series::release)));
+  if (queue <= 1 || r.job.has_private_keys()) return std::nullopt;
+  return cause{
+      cause_kind::hot_key, {"bottleneck_hot_row", {fmt::format("{:.1f}", queue)}}, resource::keys};
+}
+
+std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
+  const write_totals& w = r.totals.writes;
+  if (!w.calls) return std::nullopt;
+  // A commit after the release is not part of the time under the lock.
+  if (w.operation)
+    busy_ns = std::max(
+        busy_ns, static_cast<double>(w.operation->sum_ns() - r.totals[series::queue_lag].sum_ns()));
+  const auto ns = static_cast<double>(w.calls->sum_ns());
+  const auto pool_ns = static_cast<double>(w.pool_wait_ns);
+  if (ns < notable_queue_share * busy_ns) return std::nullopt;
+  const auto share = [busy_ns](double part) {
+    return whole_percent(std::min(1.0, part / busy_ns));
+  };
+  if (is_most(pool_ns, ns))
+    return cause{cause_kind::pool, {"bottleneck_write_pool", {share(pool_ns)}}, resource::pool, ns};
+  return cause{cause_kind::server,
+               {"bottleneck_write", {share(ns), rough_time(w.calls->mean_ns())}},
+               resource::server,
+               ns};
+}
+
+json writes_section(const result& r) {
+  if (!r.job.writes()) return {};
+  const write_totals& w = r.totals.writes;
+  const stock_audit audit(r);
+  const auto if_counted = [&r](std::uint64_t n) { return r.rows.counted ? json(n) : json(); };
+  json counts;
+  for (std::size_t i = 0; i < write_ending_names.size(); ++i)
+    counts[std::string(write_ending_names.at(i))] = w.endings.counts.at(i);
+  json server = json::object();
+  for (const auto& [name, value] : r.rows.server) server[name] = value;
+  const bool hides_retries = r.client && w.retries == 0;
+  const auto causes = loss_causes(r, audit.overwritten > 0, audit.missing > 0);
+  const bool lost_none = r.rows.counted && r.rows.counted->commits > 0 && audit.lost() == 0;
+  const std::optional<message> protection = lost_none ? protection_of(r) : std::nullopt;
+  const bool has_calls = w.calls && !r.lock_has.has(feature::optimistic);
+  return {{"mode", config::text_form<config::write_mode>::print(r.job.write)},
+          {"target", r.rows.target},
+          {"has_lock", r.rows.place != row_place::only_rows},
+          {"control", r.rows.is_control},
+          {"stock", r.job.stock > 0 ? json(r.job.stock) : json()},
+          {"counts", std::move(counts)},
+          {"fell_behind", commits_fell_behind(r)},
+          {"selling_s", selling_time_s(r)},
+          {"retries_per_attempt",
+           hides_retries
+               ? json()
+               : ratio(static_cast<double>(w.retries),
+                       static_cast<double>(r.attempts() - w.endings[write_ending::sold_out]))},
+          {"write_p50_ns", has_calls ? json(w.calls->value_at_quantile(0.5)) : json()},
+          {"pool_wait_mean_ns", has_calls ? json(w.pool_wait_ns / w.calls->count()) : json()},
+          {"operation", operation_quantiles(r)},
+          {"acknowledged_updates", w.acknowledged_rows},
+          {"doubtful_updates", w.doubtful_rows},
+          {"stored_updates", if_counted(r.rows.counted.value_or(stock_totals{}).commits)},
+          {"lost_updates", if_counted(audit.lost())},
+          {"overwritten_in_doubt", if_counted(audit.overwritten_in_doubt)},
+          {"oversold", r.job.stock > 0 ? if_counted(audit.oversold) : json()},
+          {"message", audit.lost() > 0 ? message_json(describe_losses(audit, causes)) : json()},
+          {"causes", causes},
+          {"protection", protection ? message_json(*protection) : json()},
+          {"conflicts", conflicts_json(w.conflicts)},
+          {"server", std::move(server)}};
+}
+
+}  // namespace lockmark::run

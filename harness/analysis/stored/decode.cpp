@@ -1,0 +1,93 @@
+#include "harness/analysis/stored/decode.hpp"
+
+#include <fmt/core.h>
+
+#include <charconv>
+#include <climits>
+#include <cmath>
+
+namespace lockmark::stored {
+namespace {
+
+struct saved_message {
+  std::string id;
+  std::vector<std::string> values;
+  LOCKMARK_FIELDS(id, values)
+};
+
+}  // namespace
+
+void refuse(const place& at, const json& value, const char* expected) {
+  std::string path;
+  for (const place* p = &at; p->parent != nullptr; p = p->parent)
+    path.insert(0, fmt::format("{}{}", p->name, path.empty() ? ": " : "."));
+  const std::string shown = value.is_structured()
+                                ? value.type_name()
+                                : value.dump(-1, ' ', false, json::error_handler_t::replace);
+  throw json::type_error::create(302, fmt::format("{}{} is not a {}", path, shown, expected),
+                                 &value);
+}
+
+const json& member_of(const json& object, std::string_view name) {
+  static const json missing;
+  const auto found = object.find(name);
+  return found == object.end() ? missing : *found;
+}
+
+void read_value(const json& from, const place& at, bool& to) {
+  if (!from.is_boolean()) refuse(at, from, "boolean");
+  to = from.get<bool>();
+}
+
+void read_value(const json& from, const place& at, int& to) {
+  if (!from.is_number_integer() || from < INT_MIN || from > INT_MAX)
+    refuse(at, from, "small number");
+  to = from.get<int>();
+}
+
+void read_value(const json& from, const place& at, std::int64_t& to) {
+  const bool is_too_large = from.is_number_unsigned() && from.get<std::uint64_t>() > INT64_MAX;
+  if (!from.is_number_integer() || is_too_large) refuse(at, from, "whole number");
+  to = from.get<std::int64_t>();
+}
+
+void read_value(const json& from, const place& at, std::uint64_t& to) {
+  if (!from.is_number_unsigned() && !(from.is_number_integer() && from.get<std::int64_t>() >= 0))
+    refuse(at, from, "non-negative whole number");
+  to = from.get<std::uint64_t>();
+}
+
+void read_value(const json& from, const place& at, double& to) {
+  if (!from.is_number()) refuse(at, from, "number");
+  to = from.get<double>();
+}
+
+void read_value(const json& from, const place& at, std::string& to) {
+  if (!from.is_string()) refuse(at, from, "string");
+  to = from.get<std::string>();
+}
+
+void read_value(const json& from, const place& at, time_value& to) {
+  if (from.is_number_integer()) return read_value(from, at, to.ns);
+  // Means have fractions of nanoseconds.
+  if (from.is_number() && std::abs(from.get<double>()) < 9e18) {
+    to.ns = static_cast<std::int64_t>(from.get<double>());
+    return;
+  }
+  const std::string text = from.is_string() ? from.get<std::string>() : "";
+  to.censored = text.starts_with("> ") &&
+                std::from_chars(&text[2], text.data() + text.size(), to.ns).ec == std::errc{};
+  if (!to.censored) refuse(at, from, "time");
+}
+
+void read_value(const json& from, const place& at, message& to) {
+  saved_message saved;
+  read_value(from, at, saved);
+  to = {std::move(saved.id), std::move(saved.values)};
+}
+
+void read_value(const json& from, const place& /*at*/, json& to) {
+  to = from;
+}
+
+}  // namespace lockmark::stored

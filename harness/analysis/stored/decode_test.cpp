@@ -1,0 +1,74 @@
+#include "harness/analysis/stored/decode.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "harness/analysis/stored/run_record.hpp"
+
+namespace lockmark::stored {
+namespace {
+
+using testing::HasSubstr;
+
+std::string error_of(const char* text) {
+  try {
+    load_run(json::parse(text));
+  } catch (const json::exception& e) {
+    return e.what();
+  }
+  return "no error";
+}
+
+TEST(decode, keeps_defaults_and_ignores_unknown_keys) {
+  const run_record r = load_run(json::parse(R"({"run": {"keys": 3, "why": null}, "later": 1})"));
+  EXPECT_EQ(r.run.keys, 3U);
+  EXPECT_EQ(r.run.connections, "auto");
+  EXPECT_FALSE(r.tps || r.verdict.violations || r.verdict.valid || r.run.complete);
+}
+
+TEST(decode, names_the_field_of_a_wrong_value) {
+  EXPECT_THAT(error_of(R"({"verdict": {"violations": -1}})"),
+              HasSubstr("verdict.violations: -1 is not a non-negative whole number"));
+  EXPECT_THAT(error_of(R"({"faults": [{"at_s": "soon"}]})"),
+              HasSubstr("faults.at_s: \"soon\" is not a number"));
+  EXPECT_THAT(error_of(R"({"standby": {"takeover_ns": "> "}})"), HasSubstr("is not a time"));
+  EXPECT_THAT(error_of(R"({"marks": {}})"), HasSubstr("marks: object is not a list"));
+}
+
+TEST(decode, reads_times_and_their_bounds) {
+  EXPECT_EQ(decode<time>(json("> 15")), (time_value{15, true}));
+  EXPECT_EQ(decode<time>(json(15.9)), (time_value{15, false}));
+  EXPECT_FALSE(decode<time>(json()));
+}
+
+TEST(decode, reads_what_encode_wrote) {
+  const violation before{{1, "a", 2, 3, 4, true}, {}, 5, 6, true};
+  EXPECT_EQ(encode(decode<violation>(encode(before))), encode(before));
+  EXPECT_EQ(encode(before)["first"]["token"], 4);
+  EXPECT_TRUE(encode(before)["second"]["token"].is_null());
+}
+
+// A misspelled member would never be read.
+template <class T>
+void expect_names_in(const std::string& schema, const T& value) {
+  if constexpr (requires { T::field_names; }) {
+    for_each_field(value, [&schema](std::string_view name, const auto& member) {
+      EXPECT_NE(schema.find('"' + std::string(name) + '"'), std::string::npos) << name;
+      expect_names_in(schema, member);
+    });
+  } else if constexpr (requires { value.has_value(); } || requires { value.emplace_back(); }) {
+    expect_names_in(schema, typename T::value_type{});
+  } else if constexpr (requires { value.second; }) {
+    expect_names_in(schema, value.second);
+  }
+}
+
+TEST(run_record, has_only_fields_of_the_schema) {
+  std::ifstream file("results/schema/run.schema.json");
+  expect_names_in(json::parse(file).dump(), run_record{});
+}
+
+}  // namespace
+}  // namespace lockmark::stored

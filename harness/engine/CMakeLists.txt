@@ -1,0 +1,6 @@
+add_subdirectory(housekeeping)
+add_subdirectory(doctor)
+add_subdirectory(load)
+add_subdirectory(run)
+add_subdirectory(participants)
+add_subdirectory(agents)

@@ -1,0 +1,110 @@
+#include "harness/output/html/page.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "harness/output/html/page_data.hpp"
+#include "harness/output/html/template.hpp"
+#include "harness/output/run/hold_timeline.hpp"
+#include "harness/output/sheet/shell.hpp"
+#include "harness/output/text/escape.hpp"
+#include "harness/output/text/run_numbers.hpp"
+
+namespace lockmark::report::html {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Total stretches of time of all runs; bounds the size of a page with many runs.
+constexpr std::size_t stretches_in_all = 2400;
+constexpr std::size_t most_stretches = 240;
+constexpr std::size_t fewest_stretches = 10;
+// With more runs, each part has no charts of its own.
+constexpr std::size_t most_in_full = 40;
+
+std::vector<subject> read_all(const std::vector<fs::path>& runs) {
+  const std::size_t each =
+      std::clamp(stretches_in_all / runs.size(), fewest_stretches, most_stretches);
+  std::vector<subject> subjects;
+  for (const fs::path& path : runs) subjects.push_back(read_subject(path, each));
+  return subjects;
+}
+
+// In the table's order. Rows carry a number as name here, since folders may have equal names.
+void rank(std::vector<subject>& subjects) {
+  std::vector<row> rows;
+  for (std::size_t i = 0; i < subjects.size(); ++i) {
+    rows.push_back(subjects[i].in_table);
+    rows.back().run = std::to_string(i);
+  }
+  std::vector<subject> sorted;
+  for (const row& r : ranked(std::move(rows))) {
+    sorted.push_back(std::move(subjects[std::stoul(r.run)]));
+  }
+  subjects = std::move(sorted);
+}
+
+std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
+  std::vector<provenance> origins;
+  origins.reserve(subjects.size());
+  for (const subject& s : subjects) origins.push_back(s.in_table.origin);
+  std::vector<std::string> lines = provenance_lines(combined(origins));
+  lines.push_back(
+      fmt::format("Written by lockmark {}. This file includes Chart.js {} (MIT license, © Chart.js "
+                  "contributors).",
+                  assets.at("lockmark_version"), assets.at("chart_js_version")));
+  return lines;
+}
+
+// A run that is not shown in full has a timeline only for an overlap.
+std::string run_markup(const subject& s, const json& data, bool in_full) {
+  constexpr std::size_t most_holders = 8;
+  sheet_timeline holders = hold_timeline(s.run, most_holders);
+  sheet_section picture;
+  if (in_full || has_span(holders, span_kind::overlap)) {
+    picture.add_timeline(std::move(holders));
+  }
+  return filled("run", data) + section_html(picture) + filled("run_details", data);
+}
+
+}  // namespace
+
+std::string page(const std::vector<fs::path>& runs) {
+  std::vector<subject> subjects = read_all(runs);
+  rank(subjects);
+  name_apart(subjects);
+  chart_sheet sheet;
+  html_page shell;
+  if (subjects.size() == 1) {
+    const json data = run_data(subjects[0], true, sheet);
+    shell.title = data.at("title");
+    shell.header = filled("about", data);
+    shell.main = "<nav></nav>\n" + run_markup(subjects[0], data, true);
+  } else {
+    json each = json::array();
+    const bool in_full = subjects.size() <= most_in_full;
+    for (const subject& s : subjects) each.push_back(run_data(s, in_full, sheet));
+    json data = overview_data(subjects, sheet);
+    data["runs"] = std::move(each);
+    shell.title = fmt::format("{} runs", subjects.size());
+    shell.main = filled("overview", data);
+    for (std::size_t i = 0; i < subjects.size(); ++i) {
+      const json& run = data["runs"][i];
+      shell.main +=
+          filled("open_run", run) + run_markup(subjects[i], run, in_full) + "</details>\n";
+    }
+  }
+  json scripts{{"chart_data", sheet.data()}};
+  for (const auto& [name, text] : assets) scripts[std::string(name)] = text;
+  scripts["live_js"] = "";
+  shell.scripts = filled("scripts", scripts);
+  shell.footer = footer_of(subjects);
+  return html_document(shell);
+}
+
+std::string filled(std::string_view name, const json& data) {
+  return templates::filled({templates, markup_text, formatted_for_run}, name, data);
+}
+
+}  // namespace lockmark::report::html

@@ -1,0 +1,120 @@
+#include "harness/output/output.hpp"
+
+#include <algorithm>
+
+#include "harness/base/errors.hpp"
+#include "harness/output/junit/junit.hpp"
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/verdict_view.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t most_extra_findings = 3;
+
+bool says(const sheet_section& section, const std::string& text) {
+  return std::ranges::any_of(section.blocks, [&text](const sheet_block& block) {
+    const auto* const said = std::get_if<sheet_text>(&block);
+    return said != nullptr && said->text.find(text) != std::string::npos;
+  });
+}
+
+bool has_cell_with(const sheet& s, const std::string& text) {
+  const auto has_text = [&text](const sheet_cell& c) { return c.text.find(text) != text.npos; };
+  const auto is_in_row = [&](const auto& cells) { return std::ranges::any_of(cells, has_text); };
+  for (const sheet_section& section : s.sections) {
+    for (const sheet_block& block : section.blocks) {
+      const auto* const table = std::get_if<sheet_table>(&block);
+      if (table != nullptr && std::ranges::any_of(table->rows, is_in_row)) return true;
+    }
+  }
+  return false;
+}
+
+// Leaves out the limits whose results the conclusion or a table already shows.
+void add_missing_limits(sheet& to) {
+  for (const auto& limit : to.verdict.obligations().only({verdicts::kind::limit}).all()) {
+    const std::string line = verdicts::sentence_of(limit);
+    const std::string result = text_of(limit.why);
+    if (says(to.conclusion, line) || (!result.empty() && has_cell_with(to, result))) continue;
+    to.conclusion.add({line, text_role::line});
+  }
+}
+
+void add_headline(sheet& to) {
+  const verdicts::verdict& v = to.verdict;
+  std::vector<sheet_block> lines;
+  if (to.made_for == medium::html) {
+    lines = {sheet_text{v.word(to.in), text_role::headline}, sheet_text{v.explanation(to.in)}};
+  } else {
+    lines = {sheet_text{.text = v.answer(to.in), .shade = tone_of(v), .emphasis = v.word(to.in)}};
+  }
+  to.conclusion.blocks.insert(to.conclusion.blocks.begin(), lines.begin(), lines.end());
+  to.has_headline = true;
+}
+
+void add_missing_findings(sheet& to) {
+  std::size_t added = 0;
+  for (const verdicts::obligation& o : to.verdict.findings()) {
+    const std::string why = text_of(o.why, to.in);
+    if (!why.empty() && says(to.conclusion, why)) continue;
+    to.conclusion.add({"note: " + verdicts::sentence_of(o, to.in), text_role::line});
+    if (++added == most_extra_findings) return;
+  }
+}
+
+}  // namespace
+
+std::vector<test_case> junit_cases(const output& result) {
+  const verdicts::verdict v = verdicts::conclude(result.obligations);
+  std::vector<test_case> cases = result.cases;
+  if (v.is_green()) return cases;
+  test_case whole;
+  whole.scenario = result.command;
+  whole.name = result.command.empty() ? "lockmark" : "lockmark " + result.command;
+  set_result(whole, v);
+  // An undecided case may be skipped, which does not show an error of the command.
+  const auto shows_it = [&whole](const test_case& c) {
+    return c.grade <= whole.grade && (c.how == whole.how || c.how != test_case::outcome::skipped);
+  };
+  if (std::ranges::none_of(cases, shows_it)) cases.push_back(std::move(whole));
+  return cases;
+}
+
+void add_verdict(sheet& to) {
+  if (to.has_headline) {
+    if (to.lists_findings) add_missing_findings(to);
+  } else if (!to.verdict.is_green()) {
+    add_headline(to);
+  }
+  add_missing_limits(to);
+}
+
+sheet filled_sheet(const output& result, medium made_for, const terminal& on) {
+  sheet s{.made_for = made_for,
+          .is_brief = on.is_brief,
+          .width = on.width,
+          .verdict = verdicts::conclude(result.obligations)};
+  result.fill(s);
+  add_verdict(s);
+  return s;
+}
+
+std::string render(const output& result, std::string_view format, const terminal& on) {
+  const auto v = [&result] { return verdicts::conclude(result.obligations); };
+  if (format == "json") return result.json(v());
+  if (format == "csv") return result.csv(v());
+  if (format == "junit") return junit_xml(junit_cases(result));
+  if (format == "md") return sheet_markdown(filled_sheet(result, medium::markdown));
+  if (format == "html") {
+    return result.html ? result.html(v()) : sheet_html(filled_sheet(result, medium::html));
+  }
+  if (format == "text") {
+    return result.text
+               ? result.text(on, v())
+               : sheet_terminal(filled_sheet(result, medium::terminal, on), on.width, on.look);
+  }
+  throw usage_error("unknown format {}; use text, md, html, json, csv or junit", format);
+}
+
+}  // namespace lockmark::report

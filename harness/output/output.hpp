@@ -1,0 +1,52 @@
+// The result of a command, ready to be rendered in any format.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/output/test_case.hpp"
+#include "harness/output/text/style.hpp"
+
+namespace lockmark::report {
+
+struct sheet;
+enum class medium : std::uint8_t;
+
+struct terminal {
+  std::size_t width;
+  style look{};
+  bool is_brief = false;  // a person is reading, and did not ask for --verbose
+};
+
+// The functions own their data, and each is called only for the formats that need it. All of them
+// get the same verdict, which render() concludes from `obligations`.
+struct output {
+  // Fills the sheet from which text, Markdown and HTML are rendered. `sheet::made_for` and
+  // `sheet::verdict` are set.
+  std::function<void(sheet&)> fill{};
+  std::function<std::string(const verdicts::verdict&)> json{};
+  std::function<std::string(const verdicts::verdict&)> csv{};
+  std::vector<test_case> cases{};  // for JUnit
+  // Optional replacements for the sheet, for a result that is not a table.
+  std::function<std::string(const terminal&, const verdicts::verdict&)> text{};
+  std::function<std::string(const verdicts::verdict&)> html{};
+  verdicts::ledger obligations{};
+  std::string command{};  // "table"; empty if no single command made the result
+};
+
+sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
+
+// Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
+// It adds nothing that the conclusion already says.
+void add_verdict(sheet& to);
+
+// Its cases, and one more for the whole command if none of them is as bad as its verdict.
+std::vector<test_case> junit_cases(const output& result);
+
+// `format` is text, md, html, json, csv or junit. Throws usage_error for any other.
+std::string render(const output& result, std::string_view format, const terminal& on = {200});
+
+}  // namespace lockmark::report

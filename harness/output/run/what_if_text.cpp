@@ -1,0 +1,121 @@
+#include "harness/output/run/what_if_text.hpp"
+
+#include <fmt/format.h>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/text/text.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using number_text = std::string (*)(double);
+
+std::string latency_text(double ns) {
+  return ns_text(ns);
+}
+
+sheet_cell value_cell(const stored::number& value, bool is_bound, number_text text) {
+  return {value ? (is_bound ? "> " : "") + text(*value) : "-"};
+}
+
+// "12.0 ms" and "(10.1 to 14.2)". The interval repeats a unit only if it differs.
+sheet_cell effect_cell(const stored::effect& e, number_text text) {
+  sheet_cell cell = value_cell(e.after, e.after_is_bound, text);
+  if (!e.low || !e.high || e.after_is_bound) return cell;
+  std::string low = text(*e.low), high = text(*e.high);
+  if (low == high) return cell;
+  const std::string unit = cell.text.substr(std::min(cell.text.find(' '), cell.text.size()));
+  if (low.ends_with(unit) && high.ends_with(unit)) {
+    low.resize(low.size() - unit.size());
+    high.resize(high.size() - unit.size());
+  }
+  cell.range = fmt::format(" ({} to {})", low, high);
+  return cell;
+}
+
+sheet_table table_of(const stored::what_if_section& found) {
+  sheet_table table{"",
+                    {{"", "what if", false, true}, {"", "TPS"}, {"", "success rate"}, {"", "p99"}}};
+  table.keeps_ranges = true;
+  for (const stored::tried_change& c : found.changes) {
+    if (!c.tps.after) continue;
+    if (table.rows.empty()) {
+      table.rows.push_back({{"unchanged"},
+                            value_cell(c.tps.before, false, rate_text),
+                            value_cell(c.success_rate.before, false, share_text),
+                            value_cell(c.p99_ns.before, c.p99_ns.before_is_bound, latency_text)});
+    }
+    table.rows.push_back({{c.name},
+                          effect_cell(c.tps, rate_text),
+                          effect_cell(c.success_rate, share_text),
+                          effect_cell(c.p99_ns, latency_text)});
+  }
+  return table;
+}
+
+// A short option replaces the user's own, which would otherwise take precedence over --set.
+std::string option_of(std::string_view setting, std::uint64_t instances) {
+  if (take_prefix(setting, "load.clients="))
+    return fmt::format("--clients {}",
+                       whole_number<std::uint64_t>(setting).value_or(0) * instances);
+  for (const std::string key : {"keys", "hold", "connections"}) {
+    if (take_prefix(setting, key + "=")) return fmt::format("--{} '{}'", key, setting);
+  }
+  return fmt::format("--set '{}'", setting);
+}
+
+// The method, why a change was not measured, and the options of the best one.
+std::vector<std::string> notes_of(const stored::what_if_section& found, std::uint64_t instances) {
+  std::vector<std::string> notes;
+  if (!found.method.empty()) notes.push_back(found.method);
+  for (const stored::tried_change& c : found.changes) {
+    if (!c.why.empty()) notes.push_back(fmt::format("With {}: {}", c.name, c.why));
+    const auto option = [instances](const std::string& setting) {
+      return option_of(setting, instances);
+    };
+    if (c.id == found.best)
+      notes.push_back("To run the best change: " + joined(c.settings, option, " "));
+  }
+  return notes;
+}
+
+sheet sheet_of(const stored::what_if_section& found, std::uint64_t instances, medium made_for) {
+  sheet s{.made_for = made_for};
+  sheet_section& section = s.add_section();
+  if (sheet_table table = table_of(found); !table.rows.empty()) section.add_table(std::move(table));
+  section.add_all(notes_of(found, instances), text_role::line);
+  section.add({found.text});
+  return s;
+}
+
+}  // namespace
+
+std::string what_if_terminal(const stored::run_record& run, std::size_t width, const style& look) {
+  if (!run.what_if) return "";
+  return "\n" +
+         sheet_terminal(sheet_of(*run.what_if, run.run.instances, medium::terminal), width, look);
+}
+
+std::string what_if_markdown(const stored::run_record& run) {
+  return run.what_if ? sheet_markdown(sheet_of(*run.what_if, run.run.instances, medium::markdown))
+                     : "";
+}
+
+nlohmann::ordered_json what_if_data(const stored::run_record& run) {
+  if (!run.what_if) return {};
+  auto rows = nlohmann::ordered_json::array();
+  for (const std::vector<sheet_cell>& cells : table_of(*run.what_if).rows) {
+    auto values = nlohmann::ordered_json::array();
+    for (std::size_t i = 1; i < cells.size(); ++i)
+      values.push_back({{"mean", cells[i].text}, {"interval", cells[i].range}});
+    rows.push_back({{"change", cells[0].text}, {"effects", std::move(values)}});
+  }
+  return {{"answer", run.what_if->text},
+          {"tried", std::move(rows)},
+          {"remarks", notes_of(*run.what_if, run.run.instances)}};
+}
+
+}  // namespace lockmark::report
