@@ -23,8 +23,6 @@ std::vector<finding_rule> finding_rules() {
   const std::vector<std::string_view> with_other_ids{"studies/audit/", "harness/base/run_id.hpp"};
   // These read the text of users and of the kernel, or only lay a text out.
   const std::vector<std::string_view> with_other_texts{"harness/job/",
-                                                       "harness/job/trace/",
-                                                       "harness/job/faults/plan_reader.cpp",
                                                        "harness/measure/host/host.cpp",
                                                        "program/commands/help/",
                                                        "runner/console/wrap.cpp",

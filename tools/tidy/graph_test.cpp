@@ -18,12 +18,15 @@ std::string includes(const std::string& what) {
 // An include counts in the folder that contains both files, as a use between its parts.
 TEST(include_graph, has_a_use_where_two_paths_part) {
   include_graph g;
-  g.add("harness/engine/run/worker.cpp", includes("harness/base/async/loop.hpp") + includes("drivers/a/a.hpp"));
-  g.add("harness/engine/run/worker.cpp", includes("harness/engine/run/window.hpp") + "#include <vector>\n");
+  g.add("harness/engine/worker.cpp",
+        includes("harness/base/loop.hpp") + includes("drivers/a/a.hpp"));
+  g.add("harness/engine/worker.cpp",
+        includes("harness/engine/window.hpp") + "#include <vector>\n");
   EXPECT_THAT(g.folders().at(""), ElementsAre(Pair("harness", parts{"drivers", "vector"})));
-  EXPECT_THAT(g.folders().at("harness/"), ElementsAre(Pair("run", parts{"async"})));
-  EXPECT_THAT(g.folders().at("harness/engine/run/"), ElementsAre(Pair("worker.cpp", parts{"window.hpp"})));
-  g.add("harness/engine/run/worker_test.cpp", includes("program/main.hpp"));
+  EXPECT_THAT(g.folders().at("harness/"), ElementsAre(Pair("engine", parts{"base"})));
+  EXPECT_THAT(g.folders().at("harness/engine/"),
+              ElementsAre(Pair("worker.cpp", parts{"window.hpp"})));
+  g.add("harness/engine/worker_test.cpp", includes("program/main.hpp"));
   EXPECT_FALSE(g.folders().at("").at("harness").contains("program"));
 }
 

@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <span>
 
+#include "tools/tidy/graph.hpp"
 #include "tools/tidy/rules.hpp"
 #include "tools/tidy/text.hpp"
 
@@ -24,6 +26,11 @@ struct direction {
   std::string_view instead;
 };
 
+// The layers of the harness, from the bottom up.
+constexpr std::array<std::string_view, 7> harness_layers = {
+    "harness/base/",     "harness/api/",    "harness/job/",   "harness/measure/",
+    "harness/analysis/", "harness/engine/", "harness/output/"};
+
 // Between the top-level folders.
 const std::vector<direction>& directions() {
   static const std::vector<direction> table = {
@@ -31,72 +38,55 @@ const std::vector<direction>& directions() {
        .forbidden = {"drivers/", "workloads/", "deploy/"},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/", "drivers/combined.hpp",
                             "workloads/"},
-       .instead = "the harness knows no backend and no workload: go through harness/api/driver.hpp or "
-                  "harness/api/workload.hpp; only the runner names them"},
-      {.in = {"harness/base/time/", "harness/job/pace/", "harness/base/stats/", "harness/measure/check/",
-              "harness/job/"},
-       .forbidden = {"harness/base/async/", "harness/engine/run/", "harness/engine/load/", "harness/measure/",
-                     "harness/engine/participants/", "harness/analysis/", "harness/api/driver.hpp",
-                     "harness/api/workload.hpp", "asio"},
-       .instead = "this part runs without an event loop: take values, and leave waiting to "
-                  "harness/engine/run"},
+       .instead = "the harness knows no backend and no workload: go through harness/api"},
       {.in = {"workloads/"},
        .forbidden = {"harness/", "drivers/", "deploy/"},
-       .allowed = {"harness/api/workload.hpp", "harness/api/driver.hpp", "harness/api/features.hpp",
-                   "harness/api/outcome.hpp", "harness/base/async/", "harness/base/"},
+       .allowed = {"harness/api/", "harness/base/"},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/"},
-       .instead =
-           "a workload sees the contracts only: harness/api/workload.hpp and harness/api/driver.hpp"},
+       .instead = "a workload sees only harness/api and harness/base"},
       {.in = {"drivers/"},
        .forbidden = {"harness/", "workloads/", "deploy/"},
-       .allowed = {"harness/api/driver.hpp", "harness/api/features.hpp", "harness/api/outcome.hpp",
-                   "harness/api/server_work.hpp", "harness/base/async/", "harness/base/",
-                   "harness/job/target/target.hpp", "harness/job/target/scheme.hpp",
-                   "harness/job/target/url.hpp", "harness/job/target/proxied.hpp",
-                   "harness/job/target/target_reader.hpp", "harness/api/server_admin.hpp",
-                   "harness/api/external_session.hpp", "harness/api/cycle_session.hpp",
-                   "harness/api/framing.hpp", "harness/base/unique_fd.hpp",
+       .allowed = {"harness/api/", "harness/base/", "harness/job/target/",
                    "harness/job/option_secrets.hpp"},
-       .allowed_in_tests = {"deploy/local/", "harness/base/time/",
-                            "studies/audit/stage/message_proxy.hpp"},
-       .instead = "a driver sees its contract only: harness/api/driver.hpp, harness/base/async/ and "
-                  "harness/job/target/target.hpp; it neither measures nor reads a clock"},
+       .allowed_in_tests = {"deploy/local/"},
+       .instead = "a driver sees only harness/api, harness/base and harness/job/target"},
+      {.in = {"drivers/", "workloads/"},
+       .forbidden = {"harness/base/time/", "harness/base/stats/"},
+       .allowed_in_tests = {"harness/base/time/"},
+       .instead = "drivers and workloads neither measure nor read a clock"},
       {.in = {"deploy/"},
        .except = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/", "deploy/inject/"},
-       .allowed = {"harness/base/", "harness/base/templates/", "harness/base/time/", "harness/base/unique_fd.hpp"},
-       .instead = "deploy starts servers and knows nothing of locks: harness/base, templates and "
-                  "time are all it uses"},
+       .allowed = {"harness/base/"},
+       .instead = "deploy starts servers and knows nothing of locks: it uses only harness/base"},
       {.in = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/"},
-       .allowed = {"harness/base/async/", "harness/base/", "harness/job/", "harness/api/driver.hpp",
-                   "harness/job/faults/"},
-       .instead = "it brings faults upon servers: it sees those and what harness/job/faults asks for, "
-                  "and no lock"},
+       .allowed = {"harness/base/", "harness/job/", "harness/api/driver.hpp"},
+       .instead = "it injects the faults that harness/job/faults asks for, and knows no lock"},
   };
   return table;
 }
 
-// The same for the base, for client libraries, and for observers of a run.
+// Between the parts of the harness, in addition to the order of its layers.
 const std::vector<direction>& directions_at_the_edges() {
   static const std::vector<direction> table = {
-      {.in = {"harness/base/"},
-       .forbidden = {"harness/", "asio"},
-       .allowed = {"harness/base/", "harness/base/unique_fd.hpp"},
-       .instead = "everybody uses harness/base, so it uses nobody"},
+      {.in = {"harness/base/", "harness/job/", "harness/measure/check/"},
+       .except = {"harness/base/async/", "harness/job/faults/"},
+       .forbidden = {"harness/base/async/", "harness/api/driver.hpp", "harness/api/workload.hpp",
+                     "asio"},
+       .instead = "this part runs without an event loop: take values, and leave waiting to "
+                  "harness/engine"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
        .except = {"harness/output/metrics/"},
-       .forbidden = {"harness/output/metrics/", "prometheus/", "curl/"},
-       .instead = "nothing that runs knows who watches it: the program gives harness/output/metrics what "
-                  "setup::on_live brings"},
+       .forbidden = {"prometheus/"},
+       .instead = "only harness/output/metrics exports metrics: it gets them from setup::on_live"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
        .except = {"harness/engine/agents/"},
        .forbidden = {"harness/engine/agents/", "grpc"},
        .instead = "a run does not know where its workers are: the program gives it a worker pool"},
       {.in = {"harness/output/metrics/"},
        .forbidden = {"harness/base/async/", "harness/output/", "asio"},
-       .allowed = {"harness/output/rows/figures.hpp", "harness/output/rows/headline.hpp",
-                   "harness/output/rows/row.hpp", "harness/output/rows/cross_check.hpp"},
+       .allowed = {"harness/output/metrics/", "harness/output/rows/"},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };
   return table;
@@ -137,6 +127,13 @@ std::string_view subfolder_of(std::string_view path, std::string_view parent) {
   if (!path.starts_with(parent)) return {};
   const auto end = path.find('/', parent.size());
   return end == std::string_view::npos ? std::string_view{} : path.substr(0, end + 1);
+}
+
+// Tests may use a higher layer, for example to make a result with the engine.
+bool is_higher_layer(std::string_view path, std::string_view included) {
+  const auto* const mine = std::ranges::find(harness_layers, subfolder_of(path, "harness/"));
+  const auto* const other = std::ranges::find(harness_layers, subfolder_of(included, "harness/"));
+  return other != harness_layers.end() && other > mine && !is_for_tests(path);
 }
 
 bool is_other_study(std::string_view path, std::string_view included) {
@@ -186,6 +183,9 @@ std::string_view included_by(std::string_view line) {
 
 std::vector<violation> check_includes(std::string_view path, std::string_view text) {
   std::vector<violation> found;
+  if (path.starts_with("harness/") && !starts_with_any(path, {std::from_range, harness_layers})) {
+    found.push_back({std::string{path}, 1, "is in no layer; see harness/README.md"});
+  }
   int number = 0;
   for (const std::string_view line : lines_of(text)) {
     ++number;
@@ -200,6 +200,9 @@ std::vector<violation> check_includes(std::string_view path, std::string_view te
       for (const direction& d : *table) {
         if (forbids(d, path, included)) report(d.instead);
       }
+    }
+    if (is_higher_layer(path, included)) {
+      report("a layer of the harness includes only those below it: see harness/README.md");
     }
     if (is_other_study(path, included)) {
       report("one study never uses another: put what both need into runner/ or harness/");

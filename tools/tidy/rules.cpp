@@ -67,10 +67,11 @@ void check_clocks(std::string_view path, std::string_view code, std::vector<viol
     ++number;
     for (const std::string_view reader : readers) {
       if (find_word(line, reader) == std::string_view::npos) continue;
-      found.push_back({std::string{path}, number,
-                       fmt::format("uses {}; only harness/base/time reads a clock or sleeps: take a "
-                                   "time::clock, and wait with a loop's timers",
-                                   reader)});
+      found.push_back(
+          {std::string{path}, number,
+           fmt::format("uses {}; only harness/base/time reads a clock or sleeps: take a "
+                       "time::clock, and wait with a loop's timers",
+                       reader)});
     }
   }
 }
@@ -101,7 +102,8 @@ void check_process_starts(std::string_view path, std::string_view code,
       if (!calls_function(line, starter)) continue;
       found.push_back(
           {std::string{path}, number,
-           fmt::format("calls {}; start processes with harness/base/process/child_process.hpp", starter)});
+           fmt::format("calls {}; start processes with harness/base/process/child_process.hpp",
+                       starter)});
     }
   }
 }

@@ -12,6 +12,7 @@ namespace lockmark::tidy {
 
 inline constexpr int max_function_lines = 70;
 inline constexpr int max_columns = 100;
+inline constexpr int max_files_per_folder = 60;
 
 struct violation {
   std::string path;

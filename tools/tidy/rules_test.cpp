@@ -36,9 +36,10 @@ std::string times(int n, const std::string& line) {
 // Only the layers above it know drivers, workloads and servers; tests may use those that need no
 // server.
 TEST(includes, harness_knows_no_backend) {
-  EXPECT_THAT(includes("harness/engine/run/worker.cpp", "drivers/redis/redis.hpp"),
-              ElementsAre(HasSubstr("harness/engine/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
-                                    "the harness knows no backend")));
+  EXPECT_THAT(
+      includes("harness/engine/run/worker.cpp", "drivers/redis/redis.hpp"),
+      ElementsAre(HasSubstr("harness/engine/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
+                            "the harness knows no backend")));
   EXPECT_THAT(includes("harness/engine/run/worker.cpp", "drivers/memory/memory.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/engine/run/worker.cpp", "workloads/mutex.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/engine/run/run_test.cpp", "deploy/local/cluster.hpp"), SizeIs(1));
@@ -57,12 +58,26 @@ TEST(includes, point_from_the_program_through_studies_and_the_runner_to_the_engi
   EXPECT_THAT(includes("harness/engine/run/x.cpp", "runner/runner.hpp"), SizeIs(1));
 }
 
+TEST(includes, a_layer_of_the_harness_uses_only_those_below_it) {
+  const std::array layers{"base", "api", "job", "measure", "analysis", "engine", "output"};
+  for (std::size_t mine = 0; mine < layers.size(); ++mine) {
+    for (std::size_t other = 0; other < layers.size(); ++other) {
+      const std::string path = fmt::format("harness/{}/x.cpp", layers[mine]);
+      const std::string included = fmt::format("harness/{}/y.hpp", layers[other]);
+      EXPECT_THAT(includes(path, included), SizeIs(other > mine ? 1 : 0)) << path << included;
+    }
+  }
+  EXPECT_THAT(includes("harness/analysis/x_test.cpp", "harness/engine/y.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/x.cpp", "vector"), ElementsAre(HasSubstr("is in no layer")));
+  EXPECT_THAT(includes("harness/more/x.cpp", "vector"), SizeIs(1));
+}
+
 // Code that computes does not wait.
 TEST(includes, calculating_parts_know_no_loop) {
-  for (const char* part : {"time", "pace", "stats", "check", "config"}) {
+  for (const char* part : {"base/time", "job/pace", "base/stats", "measure/check", "job"}) {
     const std::string path = fmt::format("harness/{}/x.cpp", part);
     EXPECT_THAT(includes(path, "harness/base/async/loop.hpp"), SizeIs(1)) << path;
-    EXPECT_THAT(includes(path, "harness/api/driver.hpp"), SizeIs(1)) << path;
+    EXPECT_THAT(includes(path, "harness/api/driver.hpp"), testing::Not(IsEmpty())) << path;
     EXPECT_THAT(includes(path, "asio/post.hpp"), SizeIs(1)) << path;
     EXPECT_THAT(includes(path, "harness/base/stats/random.hpp"), IsEmpty()) << path;
   }
@@ -71,7 +86,7 @@ TEST(includes, calculating_parts_know_no_loop) {
 
 // All other code may use the base, so it uses none of that code.
 TEST(includes, the_base_uses_nobody) {
-  EXPECT_THAT(includes("harness/base/x.cpp", "harness/base/time/clock.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/base/x.cpp", "harness/job/job.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/base/x.cpp", "asio/post.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/base/x.cpp", "harness/base/files.hpp"), IsEmpty());
   for (const char* above : {"harness/job/x.cpp", "drivers/exec/x.cpp", "deploy/local/x.cpp"}) {
@@ -81,11 +96,12 @@ TEST(includes, the_base_uses_nobody) {
 
 // The watched code does not know its observer, and the observer computes nothing.
 TEST(includes, only_the_command_line_knows_the_metrics) {
-  for (const char* watched : {"harness/engine/run/x.cpp", "harness/base/stats/x.cpp", "deploy/local/x.cpp"}) {
+  for (const char* watched :
+       {"harness/engine/run/x.cpp", "harness/base/stats/x.cpp", "deploy/local/x.cpp"}) {
     EXPECT_THAT(includes(watched, "prometheus/exposer.h"), SizeIs(1)) << watched;
-    EXPECT_THAT(includes(watched, "curl/curl.h"), SizeIs(1)) << watched;
   }
-  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/output/metrics/exporter.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/output/metrics/exporter.hpp"),
+              SizeIs(1));
   EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/output/table.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/base/async/loop.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/output/metrics/x.cpp", "harness/engine/run/live.hpp"), IsEmpty());
@@ -94,10 +110,12 @@ TEST(includes, only_the_command_line_knows_the_metrics) {
 }
 
 TEST(includes, only_the_program_knows_the_agents) {
-  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/engine/agents/coordinator.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/engine/run/x.cpp", "harness/engine/agents/coordinator.hpp"),
+              SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/x.cpp", "grpcpp/grpcpp.h"), SizeIs(1));
   EXPECT_THAT(includes("harness/engine/agents/x.cpp", "grpcpp/grpcpp.h"), IsEmpty());
-  EXPECT_THAT(includes("harness/engine/agents/x.cpp", "harness/engine/run/worker_pool.hpp"), IsEmpty());
+  EXPECT_THAT(includes("harness/engine/agents/x.cpp", "harness/engine/run/worker_pool.hpp"),
+              IsEmpty());
   EXPECT_THAT(includes("program/x.cpp", "harness/engine/agents/coordinator.hpp"), IsEmpty());
 }
 
@@ -189,7 +207,8 @@ TEST(clocks, only_time_reads_them) {
   EXPECT_THAT(code("deploy/local/x.cpp", "// A.\nstd::this_thread::sleep_for(1ms);\n"), SizeIs(1));
   EXPECT_THAT(code("drivers/redis/x.cpp", "// A.\nclock_gettime(CLOCK_REALTIME, &t);\n"),
               SizeIs(1));
-  EXPECT_THAT(code("harness/engine/run/x.cpp", "// gettimeofday\nauto a = \"usleep\";\n"), IsEmpty());
+  EXPECT_THAT(code("harness/engine/run/x.cpp", "// gettimeofday\nauto a = \"usleep\";\n"),
+              IsEmpty());
   EXPECT_THAT(code("harness/engine/run/x.cpp", "// A.\nusing c = std::chrono::steady_clock;\n"),
               IsEmpty());
 }

@@ -85,6 +85,22 @@ TEST(tree, keeps_the_rules) {
   EXPECT_GT(code_files, 100) << "in " << std::filesystem::current_path();
 }
 
+TEST(tree, no_folder_has_too_many_files) {
+  std::set<std::filesystem::path> folders;
+  for (const std::filesystem::path& file : source_files()) folders.insert(file.parent_path());
+  for (const std::filesystem::path& folder : folders) {
+    const auto files = std::ranges::count_if(std::filesystem::directory_iterator{folder},
+                                             [](const auto& e) { return e.is_regular_file(); });
+    EXPECT_LE(files, max_files_per_folder) << "split " << folder << " by subject";
+  }
+}
+
+TEST(tree, every_layer_of_the_harness_has_a_readme) {
+  for (const auto& layer : std::filesystem::directory_iterator{"harness"}) {
+    EXPECT_TRUE(!layer.is_directory() || exists(layer.path() / "README.md")) << layer.path();
+  }
+}
+
 // The backend's own descriptor tells the harness all it knows of the backend.
 TEST(tree, the_harness_names_no_backend) {
   const std::regex name{"\"(redis|zookeeper|mysql|postgres|exec)"};
