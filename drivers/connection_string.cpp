@@ -215,7 +215,7 @@ std::string library_url(const config::target& server) {
   return config::format_url(url, true);
 }
 
-config::parsed<translation> translate(std::string_view text) {
+std::expected<translation, config::problem> translate(std::string_view text) {
   try {
     text = unwrapped(text);
     const auto colon = std::min(text.find(':'), text.size());

@@ -20,7 +20,7 @@ struct translation {
 
 // A target URL comes back unchanged. A problem continues the sentence "the target ...". Neither
 // problems nor notes contain a password.
-config::parsed<translation> translate(std::string_view text);
+std::expected<translation, config::problem> translate(std::string_view text);
 
 // Reads tcp://HOST:PORT as a connection string of the backend that usually has this port, as some
 // clients write it. Nothing for any other text.

@@ -19,7 +19,7 @@ using config::url_scheme;
 
 // The value, or a usage_error with the problem.
 template <class T>
-T value_or_throw(const config::parsed<T>& result) {
+T value_or_throw(const std::expected<T, config::problem>& result) {
   if (!result) throw usage_error(result.error().sentence);
   return *result;
 }

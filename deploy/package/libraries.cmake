@@ -20,6 +20,7 @@ set(lm_libraries
   "ZooKeeper C client|libzookeeper-st-dev|shared|Apache-2.0|2009-2022 Apache Software Foundation"
   "Cyrus SASL|libsasl2-dev|shared|BSD-4-Clause|1998-2003 Carnegie Mellon University"
   "libcsv|libcsv-dev|shared|LGPL-2.1-or-later|2008-2013 Robert Gamble"
+  "utf8proc|libutf8proc-dev|shared|MIT|2014-2021 Steven G. Johnson and other contributors"
   "fmt|libfmt-dev|shared|MIT|2012-2022 Victor Zverovich"
   "prometheus-cpp|prometheus-cpp-dev|shared|MIT|2016-2022 Jupp Mueller and Gregor Jasny"
   "Protocol Buffers|libprotobuf-dev|shared|BSD-3-Clause|2008-2022 Google Inc."

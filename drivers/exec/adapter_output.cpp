@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "harness/base/strings.hpp"
+#include "harness/base/utf8.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -15,19 +16,13 @@ constexpr std::size_t lines_at_each_end = 15;
 constexpr std::size_t longest_output_line = 2000;
 constexpr std::size_t longest_thrown_error = 200;
 
-// The position of the first byte of the character at this position.
-std::size_t character_at(std::string_view text, std::size_t at) {
-  while (at > 0 && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U) --at;
-  return at;
-}
-
 std::string printable_line(std::string_view line) {
   line = line.substr(0, line.find_last_not_of(white_space) + 1);
   std::string shown{line};
   if (line.size() > longest_output_line) {
     constexpr std::size_t half = longest_output_line / 2;
-    shown = fmt::format("{} ... {}", line.substr(0, character_at(line, half)),
-                        line.substr(character_at(line, line.size() - half)));
+    shown = fmt::format("{} ... {}", leading_bytes(line, half),
+                        line.substr(leading_bytes(line, line.size() - half).size()));
   }
   for (char& c : shown) {
     if (c != '\t' && (static_cast<unsigned char>(c) < ' ' || c == '\x7f')) c = ' ';

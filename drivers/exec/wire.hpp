@@ -127,7 +127,7 @@ struct answer {
 
 // The parsed line; or how it violates the protocol: "its \"id\" is \"x\"; expected ...". Never
 // throws, and allocates memory only in proportion to the line.
-config::parsed<answer> read_line(std::string_view line);
+std::expected<answer, config::problem> read_line(std::string_view line);
 
 // Why these cannot be the stamps of a call that was written at `asked` and whose answer was read at
 // `read`; empty if they can.

@@ -294,7 +294,7 @@ std::string guess_at(time_point stamp, time_point asked, time_point read) {
 
 }  // namespace
 
-config::parsed<answer> read_line(std::string_view line) {
+std::expected<answer, config::problem> read_line(std::string_view line) {
   if (const auto plain = read_plain_report(line)) {
     if (auto report = answer_of(*plain)) return std::move(*report);
   }

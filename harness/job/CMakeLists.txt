@@ -1,6 +1,6 @@
 lockmark_library(lm_config OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES operations.cpp option.cpp values/call.cpp values/distribution.cpp values/key_choice.cpp
-    values/parsed.cpp values/quantity.cpp values/retry_policy.cpp
+    values/problem.cpp values/quantity.cpp values/retry_policy.cpp
   COLD_SOURCES connections.cpp job.cpp key_load.cpp pasted_yaml.cpp redaction.cpp settings.cpp
     stages.cpp target/access.cpp target/local_settings.cpp target/target.cpp
     target/target_reader.cpp target/url.cpp values/public_value.cpp

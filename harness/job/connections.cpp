@@ -5,7 +5,7 @@
 
 namespace lockmark::config {
 
-parsed<connection_mode> parse_connections(std::string_view text) {
+std::expected<connection_mode, problem> parse_connections(std::string_view text) {
   using type = connection_mode::type;
   constexpr std::string_view forms = text_form<connection_mode>::what;
   const auto split = split_call(text);

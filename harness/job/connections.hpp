@@ -9,7 +9,7 @@
 
 namespace lockmark::config {
 
-parsed<connection_mode> parse_connections(std::string_view text);
+std::expected<connection_mode, problem> parse_connections(std::string_view text);
 std::string print_connections(connection_mode mode);
 
 template <>

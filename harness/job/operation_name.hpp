@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 

@@ -24,7 +24,7 @@
 #include "harness/job/settings.hpp"
 #include "harness/job/values/distribution.hpp"
 #include "harness/job/values/key_choice.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 #include "harness/job/values/quantity.hpp"
 #include "harness/job/values/retry_policy.hpp"
 
@@ -44,7 +44,7 @@ struct text_functions {
 // Of an enumeration, by the names of its values in their order.
 template <class T, const auto& names>
 struct text_names {
-  static parsed<T> parse(std::string_view text) {
+  static std::expected<T, problem> parse(std::string_view text) {
     const auto found = std::ranges::find(names, folded(text));
     if (found == names.end()) return expected(text_form<T>::what, text);
     return static_cast<T>(found - names.begin());
@@ -95,7 +95,9 @@ struct text_form<retry_policy> : text_functions<parse_retry_policy, print_retry_
 template <>
 struct text_form<std::string> {
   static constexpr std::string_view what = "a name";
-  static parsed<std::string> parse(std::string_view text) { return std::string{text}; }
+  static std::expected<std::string, problem> parse(std::string_view text) {
+    return std::string{text};
+  }
   static std::string print(const std::string& value) { return value; }
 };
 
@@ -103,7 +105,7 @@ struct text_form<std::string> {
 template <class T>
 struct text_form<std::optional<T>> {
   static constexpr std::string_view what = text_form<T>::what;
-  static parsed<std::optional<T>> parse(std::string_view text) {
+  static std::expected<std::optional<T>, problem> parse(std::string_view text) {
     if (folded(text) == "none") return std::optional<T>{};
     const auto value = text_form<T>::parse(text);
     if (!value) return value.error();

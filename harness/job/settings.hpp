@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 

@@ -21,7 +21,7 @@ stage_list invalid_stage(const std::string& key, std::string problem) {
 }
 
 // Unlike other rates, a target may be zero.
-parsed<double> parse_target_rate(const std::string& text) {
+std::expected<double, problem> parse_target_rate(const std::string& text) {
   if (names_clients(text)) return problem{"is a number of clients, which needs load.loop: closed"};
   const auto number = parse_number(text.substr(0, text.find('/')));
   if (number && *number == 0) return 0.0;
@@ -30,7 +30,7 @@ parsed<double> parse_target_rate(const std::string& text) {
   return target->per_second();
 }
 
-parsed<double> parse_target_clients(const std::string& text) {
+std::expected<double, problem> parse_target_clients(const std::string& text) {
   const std::string lower = folded(text);
   const auto count =
       parse_count(names_clients(text) ? lower.substr(0, lower.find_first_of(" cv")) : lower);
@@ -84,7 +84,7 @@ bool names_clients(std::string_view target) {
 namespace {
 
 stage_list read_ramps(const std::map<std::string, std::string>& keys, double start_per_s,
-                      parsed<double> (*parse_level)(const std::string&)) {
+                      std::expected<double, problem> (*parse_level)(const std::string&)) {
   for (const auto& [key, text] : keys) {
     if (key.ends_with(".duration") || key.ends_with(".target")) continue;
     return invalid_stage(

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/base/redact.hpp"
+#include "harness/base/utf8.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -13,10 +14,8 @@ std::string printable_error(std::string_view raw) {
   std::ranges::replace_if(line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
   if (line.size() > error_counts::max_text_bytes) {
     // Prefer to cut between words: half a password would escape redact().
-    std::size_t end = error_counts::max_text_bytes - 3;
-    end = std::min(end, line.rfind(' ', end));
-    while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xc0U) == 0x80U) --end;
-    line.resize(end);
+    constexpr std::size_t room = error_counts::max_text_bytes - 3;
+    line.resize(leading_bytes(line, std::min(room, line.rfind(' ', room))).size());
     line += "...";
   }
   line.erase(line.find_last_not_of(' ') + 1);

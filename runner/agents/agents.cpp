@@ -15,7 +15,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/engine/agents/coordinator.hpp"
 #include "harness/engine/agents/locality.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 #include "harness/job/values/quantity.hpp"
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"

@@ -142,16 +142,6 @@ std::size_t columns_of(const pieces& l) {
   return sum;
 }
 
-// As much of the text as fits, in whole characters.
-std::string_view cut(std::string_view text, std::size_t width) {
-  while (report::display_width(text) > width) {
-    std::size_t last = text.size() - 1;
-    while (last > 0 && (static_cast<unsigned char>(text[last]) & 0xc0U) == 0x80U) --last;
-    text = text.substr(0, last);
-  }
-  return text;
-}
-
 std::string painted(const pieces& l, std::size_t width, const report::style& look) {
   std::string text;
   std::size_t used = 0;
@@ -161,7 +151,7 @@ std::string painted(const pieces& l, std::size_t width, const report::style& loo
       text += "  ";
       used += 2;
     }
-    const std::string_view part = cut(p.text, width - used);
+    const std::string_view part = report::leading_columns(p.text, width - used);
     text += look.paint(part, p.shade);
     used += report::display_width(part);
     if (part.size() < p.text.size()) break;
@@ -201,7 +191,7 @@ std::string progress_line(const std::string& what, const run::progress& p, std::
   }
   const std::size_t taken = columns_of(rest) + 2;
   const std::size_t room = taken < width ? width - taken : 0;
-  const std::string_view shown = cut(what, room);
+  const std::string_view shown = report::leading_columns(what, room);
   if (shown.size() == what.size() || room >= least_of_name) {
     rest.insert(rest.begin(), piece{std::string(shown)});
   }

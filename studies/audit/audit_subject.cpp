@@ -103,7 +103,7 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
   s.tolerance = 3s;
   // A ZooKeeper server with the default tick of 2 s ends a session up to 2 s late.
   s.session_grace = where.own ? 1500ms : 3s;
-  const config::target server = *config::parse_target(where.url);
+  const config::target server = config::parse_target(where.url).value();
   s.assumed = backends::of<&backend::client_features>(server.scheme);
   s.is_opaque = where.form == any_server_form;
   s.keeps_data = backends::of<&backend::keeps_data>(server.scheme);

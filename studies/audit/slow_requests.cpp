@@ -145,7 +145,7 @@ std::optional<request_log> log_of(const catalogue& known, resolved_target& where
   config::job job = r.job;
   audit::subject s = audit_subject(known, where, job);
   if (s.in_process) return std::nullopt;
-  if (config::parse_target(s.target)->tls.on) return request_log{.is_opaque = true};
+  if (config::parse_target(s.target).value().tls.on) return request_log{.is_opaque = true};
   s.new_run_id = [id = new_run_id()] { return id; };
   if (s.hidden_servers.empty()) add_discovered_servers(r, s);
   const admin_maker make_admin = admin_for(where, job, s.new_run_id());

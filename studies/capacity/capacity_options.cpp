@@ -15,7 +15,7 @@ namespace {
 
 // The value of an option. Throws a sentence that names the option.
 template <class T>
-T value_of(const char* option, const config::parsed<T>& value) {
+T value_of(const char* option, const std::expected<T, config::problem>& value) {
   if (!value) throw usage_error("{}: {}", option, value.error().sentence);
   return *value;
 }

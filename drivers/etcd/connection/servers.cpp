@@ -68,7 +68,7 @@ servers one_server_at(std::string_view url, std::size_t host, const std::string&
   servers one = servers_at(url);
   host_port at = one.hosts[host];
   if (!address.empty()) {
-    config::target named = *config::parse_target(url);
+    config::target named = config::parse_target(url).value();
     named.tls.server_name = config::certificate_name(named, at);
     one.secure = certificates_of(named, "h2");
     at.host = address;

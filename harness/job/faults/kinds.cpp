@@ -8,7 +8,7 @@
 
 #include "harness/base/redact.hpp"
 #include "harness/job/faults/kind.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::faults {
 namespace {

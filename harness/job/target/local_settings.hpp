@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 

@@ -26,7 +26,7 @@
 
 #include "harness/base/host_port.hpp"
 #include "harness/base/process/password_source.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -84,7 +84,7 @@ struct target {
 
 // The error quotes at most a known scheme: any other text could be part of a password that was not
 // percent-encoded.
-parsed<target> parse_target(std::string_view text);
+std::expected<target, problem> parse_target(std::string_view text);
 
 // Fills in the members that the query of a network target sets: secrets kept elsewhere, TLS,
 // translated addresses. The problem never quotes a value that may be a secret.

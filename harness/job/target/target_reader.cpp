@@ -78,7 +78,7 @@ std::optional<problem> take_query(const url_query& query, target& t) {
   return std::nullopt;
 }
 
-parsed<target> parse_command(const scheme& rule, std::string_view command) {
+std::expected<target, problem> parse_command(const scheme& rule, std::string_view command) {
   const auto first = command.find_first_not_of(' ');
   if (first == std::string_view::npos) {
     return problem{fmt::format("has no command; expected {}", rule.usage)};
@@ -90,7 +90,7 @@ parsed<target> parse_command(const scheme& rule, std::string_view command) {
 }
 
 // Targets whose servers are not on the network.
-parsed<target> parse_local(const scheme& rule, std::string_view rest) {
+std::expected<target, problem> parse_local(const scheme& rule, std::string_view rest) {
   const auto query = cut_at(rest, '?');
   const bool needs_name = rule.form == target_form::name;
   if (needs_name && (rest.empty() || !all_of(rest, "-_.@"))) {
@@ -115,7 +115,7 @@ parsed<target> parse_local(const scheme& rule, std::string_view rest) {
 
 }  // namespace
 
-parsed<target> read_target(const url& parts) {
+std::expected<target, problem> read_target(const url& parts) {
   const scheme* const rule = find_scheme(parts.scheme);
   if (rule == nullptr || rule->form != target_form::network) return unknown_scheme();
   target result;
@@ -133,7 +133,7 @@ parsed<target> read_target(const url& parts) {
   return result;
 }
 
-parsed<target> parse_target(std::string_view text) {
+std::expected<target, problem> parse_target(std::string_view text) {
   const auto colon = text.find(':');
   const std::string_view scheme = text.substr(0, colon);
   if (colon == std::string_view::npos || scheme.empty() || !all_of(scheme, "+-.")) {

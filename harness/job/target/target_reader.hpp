@@ -4,12 +4,12 @@
 
 #include "harness/job/target/target.hpp"
 #include "harness/job/target/url.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
 // For the schemes of servers on the network. Fills in default ports, and reads the secrets that the
 // query refers to. Problems are as for parse_target().
-parsed<target> read_target(const url& parts);
+std::expected<target, problem> read_target(const url& parts);
 
 }  // namespace lockmark::config

@@ -74,7 +74,7 @@ std::string url_scheme(std::string_view text) {
   return lower_case(text.substr(0, end));
 }
 
-parsed<url> split_url(std::string_view text, url_syntax syntax) {
+std::expected<url, problem> split_url(std::string_view text, url_syntax syntax) {
   url parts{.scheme = url_scheme(text)};
   if (!parts.scheme.empty()) text.remove_prefix(parts.scheme.size() + 3);
   const std::string_view query = cut_at(text, '?').value_or("");
@@ -94,7 +94,7 @@ parsed<url> split_url(std::string_view text, url_syntax syntax) {
   return parts;
 }
 
-parsed<url_query> split_query(std::string_view text, url_syntax syntax) {
+std::expected<url_query, problem> split_query(std::string_view text, url_syntax syntax) {
   url_query query;
   for (std::string_view name : split(text, '&')) {
     if (syntax.lenient && name.starts_with("amp;")) name.remove_prefix(4);  // copied from XML
@@ -114,7 +114,8 @@ parsed<url_query> split_query(std::string_view text, url_syntax syntax) {
   return query;
 }
 
-parsed<host_port> split_host(std::string_view text, std::size_t number, url_syntax syntax) {
+std::expected<host_port, problem> split_host(std::string_view text, std::size_t number,
+                                             url_syntax syntax) {
   if (syntax.lenient) text = trimmed(text);
   const bool bracketed = text.starts_with('[');
   const auto end = text.find(bracketed ? ']' : ':');

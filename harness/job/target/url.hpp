@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "harness/job/target/target.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -46,14 +46,15 @@ struct url_syntax {
 // The lower-case text before "://"; empty if `text` does not start like a URL.
 std::string url_scheme(std::string_view text);
 
-parsed<url> split_url(std::string_view text, url_syntax syntax = {});
+std::expected<url, problem> split_url(std::string_view text, url_syntax syntax = {});
 
 // The text after the '?'.
-parsed<url_query> split_query(std::string_view text, url_syntax syntax = {});
+std::expected<url_query, problem> split_query(std::string_view text, url_syntax syntax = {});
 
 // A name, an IPv6 address in brackets or a percent-encoded socket path, with an optional port.
 // `number` is the host's position in its list, from 1, for the problem.
-parsed<host_port> split_host(std::string_view text, std::size_t number, url_syntax syntax = {});
+std::expected<host_port, problem> split_host(std::string_view text, std::size_t number,
+                                             url_syntax syntax = {});
 
 // Nothing unless the text is a number from 1 to 65535.
 std::optional<std::uint16_t> read_port(std::string_view text);

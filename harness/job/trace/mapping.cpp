@@ -12,7 +12,6 @@
 namespace lockmark::trace {
 namespace {
 
-using config::parsed;
 using config::problem;
 
 constexpr std::array<std::pair<std::string_view, duration>, 6> mapping_units{
@@ -164,7 +163,7 @@ bool is_listed(std::string_view value, const value_list& list) {
   });
 }
 
-parsed<mapping> parse_mapping(std::string_view text) {
+std::expected<mapping, problem> parse_mapping(std::string_view text) {
   if (std::ranges::count(text, '"') % 2 != 0) return problem{"a double quote is never closed"};
   mapping result;
   std::set<std::string> seen;

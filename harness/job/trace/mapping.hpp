@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "harness/base/time/clock.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::trace {
 
@@ -69,7 +69,7 @@ struct mapping {
   bool operator==(const mapping&) const = default;
 };
 
-config::parsed<mapping> parse_mapping(std::string_view text);
+std::expected<mapping, config::problem> parse_mapping(std::string_view text);
 std::string print_mapping(const mapping& columns);
 
 // "ms" for a millisecond. REQUIRES: a unit that a mapping accepts.

@@ -12,7 +12,6 @@
 namespace lockmark::trace {
 namespace {
 
-using config::parsed;
 using config::problem;
 
 constexpr std::string_view not_skipped;
@@ -58,7 +57,7 @@ event_kind row_parser::kind_of(std::string_view value) {
   return kind;
 }
 
-parsed<std::int64_t> row_parser::read_time(const record& r, role of) {
+std::expected<std::int64_t, problem> row_parser::read_time(const record& r, role of) {
   const auto [text, format] = cell_of(r, of);
   const auto time = plan_.has(role::date)
                         ? parse_time(fmt::format("{} {}", cell_of(r, role::date).text, text), {})
@@ -100,7 +99,7 @@ std::string_view row_parser::read_event(const record& r, row& to) {
   return not_skipped;
 }
 
-parsed<std::string_view> row_parser::read_hold(const record& r, row& to) {
+std::expected<std::string_view, problem> row_parser::read_hold(const record& r, row& to) {
   if (file_->given.ignores(role::hold)) return not_skipped;
   if (const auto [text, format] = cell_of(r, role::hold); !text.empty()) {
     const bool has_sign = text.starts_with('-');
@@ -127,7 +126,7 @@ parsed<std::string_view> row_parser::read_hold(const record& r, row& to) {
   return problem{"end: is more than 1h after the start; check the units and time zones"};
 }
 
-parsed<std::string_view> row_parser::read_row(const record& r, row& to) {
+std::expected<std::string_view, problem> row_parser::read_row(const record& r, row& to) {
   to.key = cell_of(r, role::key).text;
   if (to.key.empty()) return no_key_reason;
   if (plan_.has(role::event)) {

@@ -35,11 +35,11 @@ class row_parser {
   cell cell_of(const record& r, role of) const;
   event_kind kind_of(std::string_view value);
   // These return why the record is skipped, or an empty reason.
-  config::parsed<std::string_view> read_row(const record& r, row& to);
-  config::parsed<std::string_view> read_hold(const record& r, row& to);
+  std::expected<std::string_view, config::problem> read_row(const record& r, row& to);
+  std::expected<std::string_view, config::problem> read_hold(const record& r, row& to);
   std::string_view read_event(const record& r, row& to);
 
-  config::parsed<std::int64_t> read_time(const record& r, role of);
+  std::expected<std::int64_t, config::problem> read_time(const record& r, role of);
   void watch_events(const record& r);
   void watch_new_columns(const record& r);
   std::string describe(role of) const;

@@ -13,7 +13,6 @@
 namespace lockmark::trace {
 namespace {
 
-using config::parsed;
 using config::problem;
 using origin = timestamp::origin;
 
@@ -75,7 +74,7 @@ class cursor {
 };
 
 // Nothing if the text is not a number. A long double has enough digits for a Unix time in ns.
-std::optional<parsed<long double>> parse_ungrouped(std::string_view text) {
+std::optional<std::expected<long double, problem>> parse_ungrouped(std::string_view text) {
   cursor at(text);
   const std::int64_t head = at.digits(10);
   auto value = static_cast<long double>(std::max<std::int64_t>(head, 0));
@@ -101,8 +100,8 @@ std::optional<parsed<long double>> parse_ungrouped(std::string_view text) {
   return value;
 }
 
-std::optional<parsed<long double>> parse_decimal(std::string_view text,
-                                                 const number_format& format) {
+std::optional<std::expected<long double, problem>> parse_decimal(std::string_view text,
+                                                                 const number_format& format) {
   const auto grouped = parse_grouped(text);
   if (!format.marks) return parse_ungrouped(grouped && grouped->is_certain ? grouped->plain : text);
   const number_marks& marks = *format.marks;
@@ -204,7 +203,7 @@ problem not_a_time(std::string_view text) {
       "a time such as 2026-03-01T09:30:00.250Z, a Unix time or a number of seconds", text);
 }
 
-parsed<timestamp> parse_date_and_time(std::string_view text) {
+std::expected<timestamp, problem> parse_date_and_time(std::string_view text) {
   cursor at(text);
   const civil_date date = take_date(at);
   if (date.year < 1970 || date.year > 2090 || date.month < 1 || date.day < 1)
@@ -253,7 +252,8 @@ std::optional<std::int64_t> parse_time_of_day(std::string_view text) {
   return at.done() ? ns : std::nullopt;
 }
 
-parsed<duration> parse_any_hold(std::string_view text, const number_format& format) {
+std::expected<duration, problem> parse_any_hold(std::string_view text,
+                                                const number_format& format) {
   const auto number = parse_decimal(text, format);
   if (!number) {
     const auto clock_form =
@@ -296,7 +296,7 @@ bool is_missing(std::string_view text) {
   return text.size() <= 6 && std::ranges::find(spellings, text) != spellings.end();
 }
 
-parsed<timestamp> parse_time(std::string_view text, const number_format& format) {
+std::expected<timestamp, problem> parse_time(std::string_view text, const number_format& format) {
   const auto number = parse_decimal(text, format);
   if (!number || !format.unit) {
     if (const auto time = parse_compact_time(text)) return *time;
@@ -321,7 +321,7 @@ parsed<timestamp> parse_time(std::string_view text, const number_format& format)
   return timestamp{.ns = offset->count(), .since = origin::trace_start};
 }
 
-parsed<duration> parse_hold(std::string_view text, const number_format& format) {
+std::expected<duration, problem> parse_hold(std::string_view text, const number_format& format) {
   auto hold = parse_any_hold(text, format);
   if (hold && *hold > std::chrono::hours{1})
     return config::expected("a hold time of at most 1h", text);

@@ -7,7 +7,7 @@
 
 #include "harness/base/time/clock.hpp"
 #include "harness/job/trace/digit_groups.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::trace {
 
@@ -40,9 +40,11 @@ bool is_missing(std::string_view text);
 // Accepts ISO 8601, other unambiguous dates with a time, a time of day, and numbers. A number
 // without a unit is a Unix time if its size fits seconds, ms, us or ns, and otherwise seconds.
 // A number with a unit is never a compact date, and a count of days is a spreadsheet's date.
-config::parsed<timestamp> parse_time(std::string_view text, const number_format& format);
+std::expected<timestamp, config::problem> parse_time(std::string_view text,
+                                                     const number_format& format);
 
 // Accepts a duration such as 5ms or 00:00:00.005, or a number if the unit is known.
-config::parsed<duration> parse_hold(std::string_view text, const number_format& format);
+std::expected<duration, config::problem> parse_hold(std::string_view text,
+                                                    const number_format& format);
 
 }  // namespace lockmark::trace

@@ -8,7 +8,7 @@
 namespace lockmark::config {
 namespace {
 
-parsed<distribution> parse_lognormal(const call& split, std::string_view text) {
+std::expected<distribution, problem> parse_lognormal(const call& split, std::string_view text) {
   const auto median = parse_duration(split.arguments[0]);
   if (!median) return median.error();
   const auto sigma = parse_number(split.arguments[1]);
@@ -17,7 +17,7 @@ parsed<distribution> parse_lognormal(const call& split, std::string_view text) {
   return distribution{distribution::shape::lognormal, *median, {}, *sigma};
 }
 
-parsed<distribution> parse_uniform(const call& split, std::string_view text) {
+std::expected<distribution, problem> parse_uniform(const call& split, std::string_view text) {
   const auto least = parse_duration(split.arguments[0]);
   if (!least) return least.error();
   const auto greatest = parse_duration(split.arguments[1]);
@@ -28,7 +28,7 @@ parsed<distribution> parse_uniform(const call& split, std::string_view text) {
 
 }  // namespace
 
-parsed<distribution> parse_distribution(std::string_view text) {
+std::expected<distribution, problem> parse_distribution(std::string_view text) {
   const auto split = split_call(text);
   if (!split) return expected(distribution::forms, text);
   if (split->is("uniform", 2)) return parse_uniform(*split, text);

@@ -15,7 +15,7 @@
 
 #include "harness/base/time/clock.hpp"
 #include "harness/job/values/generator.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -47,7 +47,7 @@ struct distribution {
   bool operator==(const distribution&) const = default;
 };
 
-parsed<distribution> parse_distribution(std::string_view text);
+std::expected<distribution, problem> parse_distribution(std::string_view text);
 std::string print_distribution(const distribution& value);
 
 template <generator G>

@@ -9,7 +9,7 @@
 namespace lockmark::config {
 namespace {
 
-parsed<std::uint64_t> parse_keys(std::string_view text) {
+std::expected<std::uint64_t, problem> parse_keys(std::string_view text) {
   const auto keys = parse_count(text);
   if (!keys) return keys.error();
   if (*keys < 1 || *keys > max_keys) {
@@ -19,7 +19,7 @@ parsed<std::uint64_t> parse_keys(std::string_view text) {
 }
 
 // "0.1" or "10%".
-parsed<double> parse_fraction(std::string_view text) {
+std::expected<double, problem> parse_fraction(std::string_view text) {
   constexpr std::string_view what = "a fraction from 0 to 1 or a percentage";
   std::string number(text);
   if (number.ends_with('%')) {
@@ -39,7 +39,7 @@ std::string percentage(double fraction) {
   return fmt::format("{}%", number);
 }
 
-parsed<key_choice> parse_zipf(const call& split, std::uint64_t keys) {
+std::expected<key_choice, problem> parse_zipf(const call& split, std::uint64_t keys) {
   const auto exponent = parse_number(split.arguments[1]);
   if (!exponent) return exponent.error();
   if (*exponent <= 0 || *exponent > 10) {
@@ -49,7 +49,7 @@ parsed<key_choice> parse_zipf(const call& split, std::uint64_t keys) {
 }
 
 // A whole number above 0 counts the hot keys.
-parsed<key_choice> parse_hotspot(const call& split, std::uint64_t keys) {
+std::expected<key_choice, problem> parse_hotspot(const call& split, std::uint64_t keys) {
   const auto hot_share = parse_fraction(split.arguments[2]);
   if (!hot_share) return hot_share.error();
   const auto count = parse_count(split.arguments[1]);
@@ -77,7 +77,7 @@ std::uint64_t key_choice::hot_count() const {
   return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(hot), 1, keys);
 }
 
-parsed<key_choice> parse_key_choice(std::string_view text) {
+std::expected<key_choice, problem> parse_key_choice(std::string_view text) {
   const auto split = split_call(text);
   if (!split) return expected(key_choice::forms, text);
   if (split->is("one", 0)) return key_choice{};

@@ -19,7 +19,7 @@
 
 #include "harness/job/values/generator.hpp"
 #include "harness/job/values/load_limits.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -47,7 +47,7 @@ struct key_choice {
   bool operator==(const key_choice&) const = default;
 };
 
-parsed<key_choice> parse_key_choice(std::string_view text);
+std::expected<key_choice, problem> parse_key_choice(std::string_view text);
 std::string print_key_choice(const key_choice& value);
 
 // Ranks 0..n-1 with probability in proportion to 1 / (rank + 1)^exponent, in constant memory and

@@ -148,7 +148,8 @@ const unit* find_rate_unit(std::string_view rest) {
 }
 
 // "10k" or "1.5m". `rest` is the folded `text`.
-parsed<std::uint64_t> parse_scaled_count(std::string_view rest, std::string_view text) {
+std::expected<std::uint64_t, problem> parse_scaled_count(std::string_view rest,
+                                                         std::string_view text) {
   const auto number = take_decimal(rest);
   const int exponent = take_multiplier(rest);
   if (!number || !rest.empty() || number->decimals > exponent) return expected(a_count, text);
@@ -177,7 +178,7 @@ std::string folded(std::string_view text) {
   return result;
 }
 
-parsed<duration> parse_duration(std::string_view text) {
+std::expected<duration, problem> parse_duration(std::string_view text) {
   const std::string lower = folded(text);
   if (lower == "0") return duration::zero();
   std::string_view rest = lower;
@@ -227,7 +228,7 @@ std::string print_duration(duration value) {
   return best;
 }
 
-parsed<rate> parse_rate(std::string_view text) {
+std::expected<rate, problem> parse_rate(std::string_view text) {
   const std::string lower = folded(text);
   std::string_view rest = lower;
   const auto number = take_decimal(rest);
@@ -252,7 +253,7 @@ parsed<rate> parse_rate(std::string_view text) {
 }
 
 rate rate_of(double per_second) {
-  return *parse_rate(fmt::format("{:.6f}/s", std::clamp(per_second, 1e-6, 1e9)));
+  return parse_rate(fmt::format("{:.6f}/s", std::clamp(per_second, 1e-6, 1e9))).value();
 }
 
 std::string print_rate(rate value) {
@@ -267,7 +268,7 @@ std::string print_rate(rate value) {
   return best;
 }
 
-parsed<std::uint64_t> parse_count(std::string_view text) {
+std::expected<std::uint64_t, problem> parse_count(std::string_view text) {
   const std::string lower = folded(text);
   if (lower.ends_with('k') || lower.ends_with('m')) return parse_scaled_count(lower, text);
   std::uint64_t value = 0;
@@ -290,7 +291,7 @@ std::string print_count(std::uint64_t value) {
   return std::to_string(value);
 }
 
-parsed<double> parse_number(std::string_view text) {
+std::expected<double, problem> parse_number(std::string_view text) {
   double value = 0;
   const std::string bare = folded(text);
   const auto [end, status] = std::from_chars(bare.data(), bare.data() + bare.size(), value);
@@ -304,7 +305,7 @@ std::string print_number(double value) {
   return fmt::format("{}", value);
 }
 
-parsed<bool> parse_bool(std::string_view text) {
+std::expected<bool, problem> parse_bool(std::string_view text) {
   const std::string word = folded(text);
   if (word == "true" || word == "yes" || word == "on" || word == "y") return true;
   if (word == "false" || word == "no" || word == "off" || word == "n") return false;

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "harness/base/time/clock.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -24,7 +24,7 @@ inline constexpr duration longest_duration = std::chrono::hours{365 * 24};
 // "250ms", "1.5 s", "1m30s", "5MS", "2 minutes", "PT30S": decimal numbers with the units d, h, m,
 // s, ms, us and ns, largest first. Exact to the nanosecond. Refused: finer or negative values,
 // values above longest_duration, and any number but 0 without a unit.
-parsed<duration> parse_duration(std::string_view text);
+std::expected<duration, problem> parse_duration(std::string_view text);
 std::string print_duration(duration value);
 
 // Events per time, as a fraction in lowest terms, so that "100/m" stays exact.
@@ -41,21 +41,21 @@ struct rate {
 
 // "200/s", "1500/m", "0.5/h", "10k/s", or "200" for 200/s: above zero, at most six decimals, at
 // most 1_000_000_000/s.
-parsed<rate> parse_rate(std::string_view text);
+std::expected<rate, problem> parse_rate(std::string_view text);
 std::string print_rate(rate value);
 // The nearest rate that has a text.
 rate rate_of(double per_second);
 
 // "10000", "10_000", "10k" or "1.5M". The value must be whole and has no sign.
-parsed<std::uint64_t> parse_count(std::string_view text);
+std::expected<std::uint64_t, problem> parse_count(std::string_view text);
 std::string print_count(std::uint64_t value);
 
 // "0.99": a finite number without a unit.
-parsed<double> parse_number(std::string_view text);
+std::expected<double, problem> parse_number(std::string_view text);
 std::string print_number(double value);
 
 // The booleans of YAML 1.1 in any case: true, yes, y, on and false, no, n, off.
-parsed<bool> parse_bool(std::string_view text);
+std::expected<bool, problem> parse_bool(std::string_view text);
 std::string print_bool(bool value);
 
 }  // namespace lockmark::config

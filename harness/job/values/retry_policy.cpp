@@ -9,7 +9,7 @@ namespace lockmark::config {
 namespace {
 
 // A zero pause must be written as spin, so that no client spins by accident.
-parsed<duration> parse_pause(std::string_view text) {
+std::expected<duration, problem> parse_pause(std::string_view text) {
   const auto pause = parse_duration(text);
   if (pause && *pause == duration::zero()) {
     return expected("a pause above zero (or the policy spin)", text);
@@ -17,7 +17,7 @@ parsed<duration> parse_pause(std::string_view text) {
   return pause;
 }
 
-parsed<retry_policy> parse_range(retry_policy::shape kind, const call& split,
+std::expected<retry_policy, problem> parse_range(retry_policy::shape kind, const call& split,
                                  std::string_view text) {
   const auto least = parse_duration(split.arguments[0]);
   if (!least) return least.error();
@@ -34,7 +34,7 @@ parsed<retry_policy> parse_range(retry_policy::shape kind, const call& split,
 
 }  // namespace
 
-parsed<retry_policy> parse_retry_policy(std::string_view text) {
+std::expected<retry_policy, problem> parse_retry_policy(std::string_view text) {
   const auto split = split_call(text);
   if (!split) return expected(retry_policy::forms, text);
   if (split->is("none", 0)) return retry_policy{};

@@ -19,7 +19,7 @@
 
 #include "harness/base/time/clock.hpp"
 #include "harness/job/values/generator.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::config {
 
@@ -42,7 +42,7 @@ struct retry_policy {
   bool operator==(const retry_policy&) const = default;
 };
 
-parsed<retry_policy> parse_retry_policy(std::string_view text);
+std::expected<retry_policy, problem> parse_retry_policy(std::string_view text);
 std::string print_retry_policy(const retry_policy& value);
 
 template <generator G>

@@ -19,7 +19,7 @@ using comparison = threshold::comparison;
 
 using report::unit;
 
-config::parsed<double> parse_limit(unit of, std::string_view text) {
+std::expected<double, config::problem> parse_limit(unit of, std::string_view text) {
   if (of == unit::time) {
     const auto time = config::parse_duration(text);
     if (!time) return time.error();
@@ -104,7 +104,7 @@ bool threshold::is_broken_by(double value) const {
   return value <= limit;
 }
 
-config::parsed<threshold> parse_threshold(std::string_view text, bool required) {
+std::expected<threshold, config::problem> parse_threshold(std::string_view text, bool required) {
   threshold t;
   t.required = required;
   t.text = text;

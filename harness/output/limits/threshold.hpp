@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "harness/analysis/live.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 #include "harness/output/rows/read.hpp"
 
 namespace lockmark::gate {
@@ -46,7 +46,8 @@ struct threshold {
 };
 
 // `text`: what must not be, such as "p99>20ms"; of one that is required, what must be.
-config::parsed<threshold> parse_threshold(std::string_view text, bool required = false);
+std::expected<threshold, config::problem> parse_threshold(std::string_view text,
+                                                          bool required = false);
 
 // In a job that writes, outputs show the whole operation as "p99", but a limit on p99 ends at the
 // grant. Returns the limit under a name that only has that meaning, such as "acquire_p99<20ms".

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "harness/base/errors.hpp"
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::metrics {
 namespace {

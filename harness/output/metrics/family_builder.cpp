@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
-#include <nlohmann/json.hpp>
+
+#include "harness/base/utf8.hpp"
 
 namespace lockmark::metrics {
 namespace {
@@ -10,11 +11,13 @@ namespace {
 using prometheus::ClientMetric;
 
 // Label values may come from the command line. Prometheus rejects a whole scrape that is not UTF-8.
-std::string utf8(const std::string& text) {
-  if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) return text;
-  const auto replace = nlohmann::json::error_handler_t::replace;
-  return nlohmann::json::parse(nlohmann::json(text).dump(-1, ' ', false, replace))
-      .get<std::string>();
+std::string utf8(std::string_view text) {
+  std::string valid;
+  while (!text.empty()) {
+    const utf8_character next = take_character(text);
+    valid += next.code ? next.bytes : "\ufffd";
+  }
+  return valid;
 }
 
 ClientMetric::Histogram cumulative(const stats::histogram& h) {

@@ -1,56 +1,30 @@
 #include "harness/output/text/escape.hpp"
 
 #include <algorithm>
-#include <cstdint>
+
+#include "harness/base/utf8.hpp"
 
 namespace lockmark::report {
 namespace {
 
 constexpr std::string_view replacement_character = "\xef\xbf\xbd";
 
-struct utf8_character {
-  std::size_t bytes = 1;
-  std::uint32_t code = 0;  // 0 if the bytes are invalid
-};
-
-// REQUIRES: `text` starts with a byte that is not ASCII.
-utf8_character first_character(std::string_view text) {
-  const auto lead = static_cast<unsigned char>(text.front());
-  if (lead < 0xc2 || lead > 0xf4) return {};
-  const std::size_t length = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  std::uint32_t code = lead & (0x7fU >> length);
-  for (std::size_t i = 1; i < length; ++i) {
-    if (i == text.size() || (static_cast<unsigned char>(text[i]) & 0xc0U) != 0x80U) return {i, 0};
-    code = (code << 6U) | (static_cast<unsigned char>(text[i]) & 0x3fU);
-  }
-  const bool is_overlong = (length == 3 && code < 0x800) || (length == 4 && code < 0x10000);
-  const bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
-  return {length, is_overlong || is_surrogate || code > 0x10ffff ? 0 : code};
-}
-
-// False for C1 controls, for characters that reverse the text direction, and for those that XML
-// forbids.
-bool is_printable(std::uint32_t code) {
+// False for controls other than tabs and line breaks, for characters that reverse the text
+// direction, and for those that XML forbids.
+bool is_safe_character(const utf8_character& c) {
+  const char32_t code = c.code.value_or(0);
+  if (code == U'\t' || code == U'\n' || code == U'\r') return true;
   const bool changes_direction =
       (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
-  return code >= 0xa0 && !changes_direction && code != 0xfffe && code != 0xffff;
+  return c.is_printable() && !changes_direction && code != 0xfffe && code != 0xffff;
 }
 
-// Keeps tabs and line breaks.
 std::string without_controls(std::string_view text) {
   std::string safe;
   safe.reserve(text.size());
   while (!text.empty()) {
-    const auto byte = static_cast<unsigned char>(text.front());
-    std::size_t bytes = 1;
-    bool is_kept = (byte >= ' ' && byte < 0x7f) || byte == '\t' || byte == '\n' || byte == '\r';
-    if (byte >= 0x80) {
-      const utf8_character next = first_character(text);
-      bytes = next.bytes;
-      is_kept = is_printable(next.code);
-    }
-    safe += is_kept ? text.substr(0, bytes) : replacement_character;
-    text.remove_prefix(bytes);
+    const utf8_character next = take_character(text);
+    safe += is_safe_character(next) ? next.bytes : replacement_character;
   }
   return safe;
 }

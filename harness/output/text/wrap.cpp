@@ -1,37 +1,12 @@
 #include "harness/output/text/wrap.hpp"
 
 #include <algorithm>
-#include <clocale>
-#include <cwchar>
 
+#include "harness/base/utf8.hpp"
 #include "harness/output/text/escape.hpp"
 
 namespace lockmark::report {
 namespace {
-
-struct glyph {
-  std::size_t bytes = 1;
-  std::size_t columns = 1;
-};
-
-glyph first_glyph(std::string_view utf8) {
-  const auto lead = static_cast<unsigned char>(utf8.front());
-  if (lead < 0x80) return {};
-  std::size_t bytes = 1;
-  while (bytes < utf8.size() && (static_cast<unsigned char>(utf8[bytes]) & 0xc0U) == 0x80U) ++bytes;
-  // Output is UTF-8 whatever the user's locale is. If this locale is missing, the null handle
-  // leaves the C locale in place, and widths are estimated.
-  static const auto unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-  const auto previous = uselocale(unicode);
-  std::mbstate_t state{};
-  wchar_t character = 0;
-  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): `bytes` is the size
-  const bool decoded = std::mbrtowc(&character, utf8.data(), bytes, &state) <= bytes;
-  const int columns = decoded ? wcwidth(character) : -1;
-  uselocale(previous);
-  const int estimate = lead >= 0xe3U ? 2 : 1;  // characters from U+3000 on are wide
-  return {bytes, static_cast<std::size_t>(columns >= 0 ? columns : estimate)};
-}
 
 // Chinese punctuation is in the blocks at U+3000 and U+FF00, and must not start a line.
 bool starts_with_ideograph(std::string_view utf8) {
@@ -86,21 +61,16 @@ std::vector<std::string> shell_words(std::string_view command) {
 
 std::size_t display_width(std::string_view utf8) {
   std::size_t width = 0;
-  while (!utf8.empty()) {
-    const glyph next = first_glyph(utf8);
-    width += next.columns;
-    utf8.remove_prefix(next.bytes);
-  }
+  while (!utf8.empty()) width += take_character(utf8).columns();
   return width;
 }
 
 std::string_view leading_columns(std::string_view utf8, std::size_t width) {
   std::size_t bytes = 0;
-  while (bytes < utf8.size()) {
-    const glyph next = first_glyph(utf8.substr(bytes));
-    if (next.columns > width) break;
-    width -= next.columns;
-    bytes += next.bytes;
+  for (std::string_view rest = utf8; !rest.empty(); bytes = utf8.size() - rest.size()) {
+    const std::size_t columns = take_character(rest).columns();
+    if (columns > width) break;
+    width -= columns;
   }
   return utf8.substr(0, bytes);
 }

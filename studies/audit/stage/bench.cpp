@@ -23,7 +23,7 @@ bool is_renewing(const subject& s, const actor& in) {
 
 // The URL's hosts come first, in their order.
 std::vector<host_port> servers_of(const subject& s) {
-  const config::target target = *config::parse_target(s.target);
+  const config::target target = config::parse_target(s.target).value();
   std::vector<host_port> all;
   const auto add = [&all](const host_port& server) {
     if (std::ranges::count(all, server) == 0) all.push_back(server);
@@ -120,7 +120,7 @@ std::unique_ptr<message_proxy> bench::make_proxy() const {
 
 std::string bench::url_through(const message_proxy& proxy) const {
   std::string url = faults::url_by(about_.target, proxy.addresses());
-  const config::target target = *config::parse_target(url);
+  const config::target target = config::parse_target(url).value();
   // An adapter that reads only the URL learns the server's name from this parameter.
   const bool needs_name = about_.kind.name.starts_with("exec/") && target.tls.on &&
                           target.tls.verify && target.tls.server_name.empty();

@@ -150,7 +150,7 @@ config::job study::open_job(const config::job& like, double rate_per_s, duration
   j.loop = job_.loop == config::loop_kind::open ? job_.loop : config::loop_kind::poisson;
   j.think = {};
   j.cycles = 0;
-  j.rate = *config::parse_rate(fmt::format("{:.3f}/s", rounded(rate_per_s)));
+  j.rate = config::parse_rate(fmt::format("{:.3f}/s", rounded(rate_per_s))).value();
   j.stop_samples = 0;
   j.stop_duration = length;
   j.stop_at_most = std::max(length, j.stop_at_most);

@@ -11,7 +11,7 @@ namespace lockmark::capacity {
 namespace {
 
 objective first_objective(const saved_study& study) {
-  return *parse_objective(study.objectives.front());
+  return parse_objective(study.objectives.front()).value();
 }
 
 report::chart_series series_of(const saved_search& search, double q) {

@@ -91,7 +91,7 @@ class study_page {
         prefix_(std::move(prefix)),
         is_terminal_(to.made_for == medium::terminal) {
     for (const std::string& text : study_.objectives) {
-      objectives_.push_back(*parse_objective(text));
+      objectives_.push_back(parse_objective(text).value());
     }
   }
 

@@ -20,7 +20,7 @@ std::int64_t objective::attempts_needed() const {
   return stats::samples_needed(quantile);
 }
 
-config::parsed<objective> parse_objective(std::string_view text) {
+std::expected<objective, config::problem> parse_objective(std::string_view text) {
   const auto less = text.find('<');
   if (less == std::string_view::npos) return config::expected(what, text);
   std::string name = config::folded(trimmed(text.substr(0, less), " "));

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 namespace lockmark::capacity {
 
@@ -21,7 +21,7 @@ struct objective {
 };
 
 // "p99<20ms", "p99.9 < 1s", "p50<800us".
-config::parsed<objective> parse_objective(std::string_view text);
+std::expected<objective, config::problem> parse_objective(std::string_view text);
 std::string print_objective(const objective& o);  // "p99<20ms"
 std::string quantile_name(double quantile);       // "p99.9"
 

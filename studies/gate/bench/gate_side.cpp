@@ -137,7 +137,7 @@ void apply_load_words(gate_side& side, const std::string& clients, config::job j
   std::erase_if(side.own_set, take);
   for (const std::string& setting : side.set) config::apply_set(job, setting);
   if (load.clients.empty() && !clients.empty() &&
-      job.clients_in_all() != *config::parse_count(clients))
+      job.clients_in_all() != config::parse_count(clients).value())
     load.clients = clients;
   std::ranges::move(settings_of(load, job, side.own_set), std::back_inserter(side.set));
   if (!load.rate.empty()) side.own_set.push_back("load.rate=" + stated_settings(load).at(0).value);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "harness/base/utf8.hpp"
 #include "harness/output/data/record.hpp"
 #include "harness/output/text/text.hpp"
 #include "studies/gate/evidence/metrics.hpp"
@@ -30,11 +31,7 @@ bool is_latency(const metric& m) {
 // Bencher rejects a parameter of more than 64 bytes.
 std::string bencher_lock_parameter(const outcome& o) {
   constexpr std::size_t longest = 64;
-  const std::string& text = o.candidate;
-  std::size_t end = std::min({text.find(" on "), text.size(), longest});
-  // Do not cut a UTF-8 sequence.
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80U) --end;
-  return text.substr(0, end);
+  return std::string(leading_bytes(o.candidate, std::min(o.candidate.find(" on "), longest)));
 }
 
 }  // namespace

@@ -50,8 +50,7 @@ std::string with_addresses(const std::string& url, const char* parameter, const 
 }  // namespace
 
 std::string url_by(const std::string& url, const detours& ways) {
-  const auto parsed = config::parse_target(url);
-  const config::target& t = *parsed;
+  const config::target t = config::parse_target(url).value();
   const auto authority = url.find("://") + 3;
   const auto query = std::min(url.find('?'), url.size());
   const auto path = std::min(url.find('/', authority), query);

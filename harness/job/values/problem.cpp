@@ -1,4 +1,4 @@
-#include "harness/job/values/parsed.hpp"
+#include "harness/job/values/problem.hpp"
 
 #include <fmt/format.h>
 
