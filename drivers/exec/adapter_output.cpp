@@ -54,7 +54,7 @@ std::string thrown_error_line(std::string_view text) {
     // A cut between words depends less on the length of the values before it.
     const std::size_t space = text.rfind(' ', longest_thrown_error);
     const bool is_near = space != text.npos && space > longest_thrown_error / 2;
-    end = is_near ? space : character_at(text, longest_thrown_error);
+    end = is_near ? space : leading_bytes(text, longest_thrown_error).size();
   }
   std::string line;
   for (const char c : text.substr(0, end)) {
