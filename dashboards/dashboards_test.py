@@ -18,7 +18,7 @@ from testing.agreement import NUMBER, TIME, check
 from testing.monitoring import CONFIGURATION, Monitoring, wait_for
 from testing.viewer import ROOT, View, load
 
-sys.path.extend([str(ROOT / "tests/support"), str(ROOT / "tests/environments")])
+sys.path.append(str(ROOT / "tests/support"))
 import host_noise
 from support import Servers
 

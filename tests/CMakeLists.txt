@@ -33,6 +33,20 @@ function(python_test name script)
   script_test(${name} ${script} $<TARGET_FILE:lockmark> ${ARGN})
 endfunction()
 
+# tiered_python_test(NAME.py [EXTENDED label]): the script's class Quick is the test NAME, with the
+# label `server`. Its class Extended, if it has one, is extended_NAME, by default with `extended`.
+function(tiered_python_test script)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "EXTENDED" "")
+  cmake_path(GET script STEM name)
+  python_test(${name} ${script} Quick LABELS server)
+  file(STRINGS ${script} has_extended REGEX "^class Extended")
+  if(arg_EXTENDED)
+    python_test(extended_${name} ${script} Extended LABELS ${arg_EXTENDED})
+  elseif(has_extended)
+    python_test(extended_${name} ${script} Extended LABELS extended)
+  endif()
+endfunction()
+
 python_test(host_noise_test support/host_noise_test.py LABELS server)
 
 file(GLOB areas CONFIGURE_DEPENDS */CMakeLists.txt)

@@ -19,6 +19,7 @@
 
 #include "deploy/local/roles.hpp"
 #include "deploy/local/testing/test_support.hpp"
+#include "tests/support/backend_list.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -110,9 +111,9 @@ TEST(cluster, stops_while_another_removes_its_directory) {
 }
 
 INSTANTIATE_TEST_SUITE_P(table, each_topology,
-                         testing::Values("redis", "redis-sentinel", "redis-cluster",
-                                         "redis-independent", "redis-tls", "zookeeper", "etcd",
-                                         "etcd-tls", "mysql", "postgres", "postgres-pgbouncer"),
+                         testing::ValuesIn(backend_names_and(
+                             {"redis-sentinel", "redis-cluster", "redis-independent", "redis-tls",
+                              "etcd-tls", "postgres-pgbouncer"})),
                          [](const auto& param) {
                            std::string name = param.param;
                            std::ranges::replace(name, '-', '_');

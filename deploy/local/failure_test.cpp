@@ -14,6 +14,7 @@
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/directory.hpp"
 #include "deploy/local/testing/test_support.hpp"
+#include "tests/support/backend_list.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -172,7 +173,7 @@ TEST_F(failed_start, names_the_package_of_a_missing_program) {
 TEST_F(failed_start, names_a_port_that_is_taken) {
   const cluster first = cluster::start("redis");
   const int port = first.servers().at(0).port;
-  for (const char* name : {"redis", "zookeeper", "etcd", "mysql", "postgres"}) {
+  for (const std::string& name : backend_names()) {
     EXPECT_THAT(start(find_topology(name), {.port = port}).what(),
                 HasSubstr(fmt::format("port {} on 127.0.0.1 is already in use", port)));
   }

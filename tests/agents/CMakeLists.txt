@@ -14,3 +14,6 @@ end_to_end_test(kubernetes_test SOURCES cli_invitation_test.cpp kubernetes_test.
   USES yaml-cpp LABELS server)
 end_to_end_test(kubernetes_schema_test SOURCES kubernetes_schema_test.cpp LABELS schema)
 end_to_end_test(launchers_test SOURCES launchers_test.cpp test_launchers.cpp LABELS launchers)
+
+tiered_python_test(agents_joining_test.py)
+tiered_python_test(agents_secrets_test.py EXTENDED interop)

@@ -17,6 +17,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from backends import BACKENDS
+
 HERE = Path(__file__).resolve().parent
 FLAWED = ["--client", str(HERE / "flawed_lock.py")]
 LOCKMARK = os.path.abspath(sys.argv.pop(1))
@@ -551,7 +554,7 @@ def stall_until(process, is_enough):
 
 class Backends(InFolder):
     def test_a_correct_lock_of_each_backend_has_no_failure(self):
-        for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
+        for backend in BACKENDS:
             with self.subTest(backend):
                 cases = self.audit(on=f"local:{backend}")
                 self.assert_no_failure(cases, 50)

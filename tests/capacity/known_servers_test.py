@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from support import Case, main  # noqa: E402
 
 

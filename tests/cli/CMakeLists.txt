@@ -10,3 +10,8 @@ end_to_end_test(cli_outputs_test
 end_to_end_test(soak_cli_test SOURCES cli_soak_test.cpp LABELS extended)
 end_to_end_test(counters_cli_test SOURCES cli_counters_test.cpp LABELS extended versions)
 end_to_end_test(versions_cli_test SOURCES versions_cli_test.cpp LABELS versions)
+
+tiered_python_test(broken_output_test.py)
+tiered_python_test(options_test.py)
+tiered_python_test(outputs_test.py)
+tiered_python_test(user_names_test.py)

@@ -7,10 +7,10 @@
 
 #include <cmath>
 #include <optional>
-#include <set>
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
+#include "tests/support/backend_list.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
@@ -65,8 +65,7 @@ std::string difference(const json& lock, const cost& found) {
 }
 
 std::vector<std::string> counted_topologies() {
-  return local::of_kind_under_test(
-      {"redis", "redis-independent", "zookeeper", "etcd", "mysql", "postgres"});
+  return local::of_kind_under_test(backend_names_and({"redis-independent"}));
 }
 
 class counters_on : public testing::TestWithParam<std::string> {
@@ -105,9 +104,7 @@ std::vector<json> locks_for_servers() {
   for (const json& lock : json::parse(run(dir.path(), {"list", "--format", "json"}).out)) {
     if (lock.at("needs_write") == true) continue;
     const auto name = lock.at("lock").get<std::string>();
-    const std::string backend = name.substr(0, name.find('/'));
-    if (std::set<std::string>{"redis", "zookeeper", "etcd", "mysql", "postgres"}.contains(
-            backend)) {
+    if (!backends::of<&backend::name>(name).empty()) {
       all.push_back(lock);
     }
   }

@@ -255,7 +255,7 @@ TEST_F(runs, that_are_killed_leave_what_they_measured) {
   expect_incomplete(folder);
 }
 
-class server_runs : public runs, public testing::WithParamInterface<backend> {
+class server_runs : public runs, public testing::WithParamInterface<std::string> {
  protected:
   config::target target() const { return *config::parse_target(cluster_.target()); }
   std::string state() const { return state_of(target(), dir_.path()); }
@@ -265,10 +265,10 @@ class server_runs : public runs, public testing::WithParamInterface<backend> {
                                    "warmup=50ms", "floor=0s", give_up_after}));
   }
 
-  local::cluster cluster_ = local::cluster::start(GetParam().topology);
+  local::cluster cluster_ = local::cluster::start(GetParam());
 };
-INSTANTIATE_TEST_SUITE_P(on, server_runs, testing::ValuesIn(backends),
-                         [](const auto& p) { return p.param.topology; });
+INSTANTIATE_TEST_SUITE_P(on, server_runs, testing::ValuesIn(backend_names()),
+                         backend_case_name);
 
 // Ctrl-C during the run: inconclusive, a readable folder, and an unchanged server.
 TEST_P(server_runs, clean_up_after_an_interrupt) {
@@ -290,7 +290,7 @@ TEST_P(server_runs, clean_up_after_an_interrupt) {
 TEST_P(server_runs, end_when_the_server_is_killed) {
   program p(endless("give_up_after=2s"), dir_.path());
   ASSERT_TRUE(p.says("measuring")) << p.err();
-  cluster_.kill(GetParam().server, SIGKILL);
+  cluster_.kill(cluster_.servers().at(0).name, SIGKILL);
   const ended e = p.wait(10s);
   EXPECT_EQ(e.status, 2) << e.err;
   const std::string said = without_progress(e.err);
@@ -310,7 +310,7 @@ std::vector<std::string> shipped_jobs() {
 
 // Every shipped job, read from its file, runs on this server and leaves nothing on it.
 TEST_P(server_runs, of_every_shipped_job_work) {
-  const std::string topology = GetParam().topology;
+  const std::string& topology = GetParam();
   const std::string before = state();
   for (const std::string& job : shipped_jobs()) {
     const auto play = [&] {

@@ -419,10 +419,10 @@ TEST_F(usage, lists_where_each_lock_runs) {
   }
 }
 
-using usage_at_server = testing::WithParamInterface<backend>;
+using usage_at_server = testing::WithParamInterface<std::string>;
 class unreachable : public usage, public usage_at_server {};
-INSTANTIATE_TEST_SUITE_P(server, unreachable, testing::ValuesIn(backends),
-                         [](const auto& p) { return p.param.topology; });
+INSTANTIATE_TEST_SUITE_P(server, unreachable, testing::ValuesIn(backend_names()),
+                         backend_case_name);
 
 // No listener: an error that names the address, without the password.
 TEST_P(unreachable, is_an_error_that_says_where) {

@@ -6,9 +6,9 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <map>
 
 #include "deploy/local/versions.hpp"
+#include "tests/support/backend_list.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
@@ -51,7 +51,7 @@ ended run_on_it(const fs::path& where, std::vector<std::string> words) {
 
 // How reports name it.
 std::string product() {
-  const std::map<std::string, std::string> all{
+  const per_backend<std::string> all{
       {"redis", "Redis"}, {"valkey", "Valkey"}, {"zookeeper", "ZooKeeper"},
       {"etcd", "etcd"},   {"mysql", "MySQL"},   {"postgres", "PostgreSQL"}};
   return all.at(version().substr(0, version().find('@')));

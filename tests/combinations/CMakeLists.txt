@@ -8,3 +8,7 @@ if(LOCKMARK_AGENTS)
   python_test(all_pairs_test pairs_test.py AllPairs LABELS exhaustive)
   set_tests_properties(all_pairs_test PROPERTIES TIMEOUT 3000 PROCESSORS 4)
 endif()
+
+tiered_python_test(explicit_settings_test.py)
+tiered_python_test(result_folders_test.py)
+tiered_python_test(resume_test.py)

@@ -8,6 +8,8 @@ import unittest
 import xml.etree.ElementTree as ET
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from backends import BACKENDS
 from workspace import JOB, LOCKMARK, PASSWORD, ROOT, Workspace, redis_server, wait_for
 
 TABLE = "table --on memory: --locks memory/lock --scenarios small.yaml --duration 300ms".split()
@@ -68,7 +70,7 @@ class SavedResults(unittest.TestCase):
 
     def test_a_run_of_an_external_client_names_its_server_on_every_backend(self):
         client = f"options.command=python3 {ROOT}/tests/gate/slow_lock.py 0 starts"
-        for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
+        for backend in BACKENDS:
             row = next(csv.DictReader(self.space.output(
                 "run", "one_client", "--on", f"local:{backend}", "--lock", "exec/lock", "--set", client,
                 "--set", "probe=false",

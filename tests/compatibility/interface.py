@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import host_noise
+from backends import BACKENDS
 
 JOB = """\
 load: {instances: 2, clients: 2, think: 20ms}
@@ -81,7 +82,7 @@ def names(lockmark):
     found["claims"] = set(re.findall(r"^\d\w*", lockmark.output("claims", "--list"), re.MULTILINE))
     # A description follows each name: in parentheses in older releases, otherwise in a column.
     found["local topologies"] = set(re.findall(
-        r"\b((?:redis|zookeeper|etcd|mysql|postgres)[-\w]*) [( ]", lockmark.output("up", "--help")))
+        rf"\b((?:{'|'.join(BACKENDS)})[-\w]*) [( ]", lockmark.output("up", "--help")))
     return found
 
 

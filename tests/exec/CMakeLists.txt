@@ -16,3 +16,5 @@ set_tests_properties(likeness_test redisson_likeness_test PROPERTIES RUN_SERIAL 
 python_test(exec_batches_test batches_test.py LABELS server)
 script_test(fetch_offline_test ../../clients/test_fetch.py Offline LABELS server)
 script_test(fetch_test ../../clients/test_fetch.py Downloads LABELS interop)
+
+tiered_python_test(slow_build_test.py)

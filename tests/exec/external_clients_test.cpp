@@ -69,8 +69,7 @@ TEST(external_clients, shedlock_quotes_its_prefix) {
 TEST(external_clients, adapter_refuses_a_libpq_variable_that_it_cannot_enforce) {
   const scratch dir;
   const taken_port closed(false);
-  auto command =
-      lockmark({"doctor", url_of({"postgres", ""}, closed.number()), "--lock=exec/go_pglock"});
+  auto command = lockmark({"doctor", url_of("postgres", closed.number()), "--lock=exec/go_pglock"});
   command.insert(command.begin(), {"/usr/bin/env", "PGCHANNELBINDING=require"});
   const ended e = program(command, dir.path()).wait(60s);
   EXPECT_EQ(e.status, 2);

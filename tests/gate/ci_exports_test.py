@@ -9,7 +9,7 @@ import tempfile
 import xml.etree.ElementTree as ET
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "environments"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from support import Case, main
 
 GATE = ["gate", "uncontended", "--on", "local:redis", "--lock", "redis/set_nx_px",

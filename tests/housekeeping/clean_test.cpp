@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 
 #include <csignal>
-#include <map>
 #include <regex>
 
 #include "deploy/local/testing/test_support.hpp"
@@ -32,11 +31,11 @@ struct endless_run {
   }
 
   static std::string lock_on(const std::string& topology) {
-    const std::map<std::string, std::string> locks{{"redis", "redisson_fenced"},
-                                                   {"zookeeper", "persistent"},
-                                                   {"etcd", "mutex"},
-                                                   {"mysql", "unique_key"},
-                                                   {"postgres", "lease_row"}};
+    const per_backend<std::string> locks{{"redis", "redisson_fenced"},
+                                         {"zookeeper", "persistent"},
+                                         {"etcd", "mutex"},
+                                         {"mysql", "unique_key"},
+                                         {"postgres", "lease_row"}};
     return topology + "/" + locks.at(topology);
   }
 
@@ -45,16 +44,16 @@ struct endless_run {
   std::string id;
 };
 
-class clean_on : public testing::TestWithParam<backend> {};
+class clean_on : public testing::TestWithParam<std::string> {};
 
 TEST_P(clean_on, removes_a_killed_run_beside_a_run_in_progress) {
   const scratch dir;
-  const auto servers = local::cluster::start(GetParam().topology);
+  const auto servers = local::cluster::start(GetParam());
   const std::string& url = servers.target();
   const config::target server = *config::parse_target(url);
   const std::string before = state_of(server, dir.path());
-  endless_run live(GetParam().topology, url);
-  endless_run killed(GetParam().topology, url);
+  endless_run live(GetParam(), url);
+  endless_run killed(GetParam(), url);
   // Kill it in the middle of a hold, so that there is something to remove.
   const auto has_data = [&] {
     return server.scheme != "etcd" ||
@@ -84,8 +83,7 @@ TEST_P(clean_on, removes_a_killed_run_beside_a_run_in_progress) {
   EXPECT_EQ(state_of(server, dir.path()), before);
 }
 
-INSTANTIATE_TEST_SUITE_P(backends, clean_on, testing::ValuesIn(backends),
-                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(backends, clean_on, testing::ValuesIn(backend_names()), backend_case_name);
 
 TEST(clean, finishes_an_incomplete_clean_up_with_the_printed_command) {
   const scratch dir;

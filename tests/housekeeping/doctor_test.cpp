@@ -60,11 +60,11 @@ TEST(doctor, tries_the_read_lock_if_the_job_has_readers) {
   EXPECT_EQ(doctor({"memory:", "--job=read_mostly"}).status.at("read lock"), "ok");
 }
 
-class doctor_on : public testing::TestWithParam<backend> {};
+class doctor_on : public testing::TestWithParam<std::string> {};
 
 TEST_P(doctor_on, passes_every_lock_and_leaves_nothing) {
   const scratch dir;
-  const std::string topology = GetParam().topology;
+  const std::string& topology = GetParam();
   const auto servers = local::cluster::start(topology);
   const config::target server = *config::parse_target(servers.target());
   const std::string before = state_of(server, dir.path());
@@ -85,8 +85,8 @@ TEST_P(doctor_on, passes_every_lock_and_leaves_nothing) {
   EXPECT_EQ(state_of(server, dir.path()), before);
 }
 
-INSTANTIATE_TEST_SUITE_P(backends, doctor_on, testing::ValuesIn(backends),
-                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(backends, doctor_on, testing::ValuesIn(backend_names()),
+                         backend_case_name);
 
 }  // namespace
 }  // namespace lockmark::cli

@@ -6,3 +6,5 @@ target_compile_definitions(input_test PRIVATE
   LOCKMARK_DENY_SYSCALLS="$<TARGET_FILE:deny_syscalls>"
   LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
 add_dependencies(input_test deny_syscalls odd_adapter)
+
+tiered_python_test(inputs_test.py)

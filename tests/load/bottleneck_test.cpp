@@ -37,7 +37,7 @@ TEST(bottleneck, is_a_small_pool_on_a_slow_network_and_its_wait_counts_as_latenc
 TEST(connection_mode, is_refused_with_the_reason_if_the_lock_cannot_use_it) {
   const scratch dir;
   const taken_port nobody(false);
-  const ended e = run(dir.path(), {"run", "contended", "--on", url_of(backends[3], nobody.number()),
+  const ended e = run(dir.path(), {"run", "contended", "--on", url_of("mysql", nobody.number()),
                                    "--lock", "mysql/for_update", "--set", "connections=shared",
                                    "--quiet", "--out", dir / "runs"});
   EXPECT_EQ(e.status, 2);

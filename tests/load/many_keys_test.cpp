@@ -13,19 +13,23 @@
 namespace lockmark::cli {
 namespace {
 
-struct many_keys_case {
-  const char* topology;
-  std::vector<std::string> locks;
-};
+const per_backend<std::vector<std::string>> many_keys_locks{
+    {"redis",
+     {"redis/lua", "redis/redisson", "redis/redisson_fair", "redis/redisson_fenced",
+      "redis/redisson_read"}},
+    {"zookeeper", {"zookeeper/sequential", "zookeeper/ephemeral", "zookeeper/semaphore"}},
+    {"etcd", {"etcd/mutex"}},
+    {"mysql", {"mysql/get_lock"}},
+    {"postgres", {"postgres/advisory"}}};
 
-class many_keys : public testing::TestWithParam<many_keys_case> {};
+class many_keys : public testing::TestWithParam<std::string> {};
 
 TEST_P(many_keys, are_granted_and_leave_nothing_behind) {
   const scratch dir;
-  const auto servers = local::cluster::start(GetParam().topology);
+  const auto servers = local::cluster::start(GetParam());
   const config::target target = *config::parse_target(servers.target());
   const std::string before = state_of(target, dir.path());
-  for (const std::string& lock : GetParam().locks) {
+  for (const std::string& lock : many_keys_locks.at(GetParam())) {
     for (const char* keys : {"uniform(100000000)", "unique"}) {
       SCOPED_TRACE(lock + " " + keys);
       const auto r = result_of_run({"many_keys", "--on", servers.target(), "--lock", lock, "--keys",
@@ -36,18 +40,8 @@ TEST_P(many_keys, are_granted_and_leave_nothing_behind) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    backends, many_keys,
-    testing::Values(many_keys_case{"redis",
-                                   {"redis/lua", "redis/redisson", "redis/redisson_fair",
-                                    "redis/redisson_fenced", "redis/redisson_read"}},
-                    many_keys_case{
-                        "zookeeper",
-                        {"zookeeper/sequential", "zookeeper/ephemeral", "zookeeper/semaphore"}},
-                    many_keys_case{"etcd", {"etcd/mutex"}},
-                    many_keys_case{"mysql", {"mysql/get_lock"}},
-                    many_keys_case{"postgres", {"postgres/advisory"}}),
-    [](const auto& example) { return std::string(example.param.topology); });
+INSTANTIATE_TEST_SUITE_P(backends, many_keys, testing::ValuesIn(backend_names()),
+                         backend_case_name);
 
 TEST(many_rows, are_loaded_in_batches_and_removed) {
   for (const std::string topology : {"mysql", "postgres"}) {

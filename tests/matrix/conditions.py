@@ -4,14 +4,16 @@ A case is a dict with one value for each dimension.
 """
 import itertools
 
+from backends import per_backend
+
 MYSQL = "mysql@9.6"  # MySQL itself; the other mysql topologies run MariaDB
-CONNECTIONS = {
-    "redis": ("per_client", "pool(4)", "shared"),
-    "mysql": ("per_client", "pool(4)"),
-    "postgres": ("per_client", "pool(4)"),
-    "zookeeper": ("shared",),
-    "etcd": ("shared",),
-}
+CONNECTIONS = per_backend(
+    redis=("per_client", "pool(4)", "shared"),
+    mysql=("per_client", "pool(4)"),
+    postgres=("per_client", "pool(4)"),
+    zookeeper=("shared",),
+    etcd=("shared",),
+)
 # Options that change a lock's sequence of requests. Each counts as another lock.
 VARIANTS = {
     "redis/lua": ("script=loaded",),

@@ -14,9 +14,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import conditions
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "environments"))
 import support
 
 SEED = int(os.environ.get("MATRIX_SEED", "1"))

@@ -11,7 +11,7 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/environments"), str(ROOT / "harness/output/html")]
+sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "harness/output/html")]
 
 from browser import Browser, complaints  # noqa: E402
 from support import JOB, LOCKMARK, Case, Servers, main, wait_for  # noqa: E402

@@ -17,6 +17,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import host_noise
+from backends import BACKENDS
 
 PACKAGES = Path(sys.argv[1]).resolve()
 PYTHON_ROOT = Path(sys.argv[2]).resolve()
@@ -72,7 +73,7 @@ class Packages(unittest.TestCase):
         self.assertEqual(run["verdict"]["errors"]["total"], 0)
 
     def test_every_backend(self):
-        for backend in ("redis", "zookeeper", "mysql", "etcd", "postgres"):
+        for backend in BACKENDS:
             with self.subTest(backend):
                 self.assert_lock_held(self.run_job(self.portable, "--on", f"local:{backend}"))
 

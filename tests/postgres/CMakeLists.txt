@@ -4,3 +4,5 @@ end_to_end_test(postgres_environments_test
 # Also on newer servers, which have transaction_timeout.
 end_to_end_test(postgres_timeouts_test SOURCES environment.cpp timeouts_test.cpp LABELS extended)
 set_property(TEST postgres_timeouts_test APPEND PROPERTY LABELS versions_postgres)
+
+tiered_python_test(pooler_sessions_test.py)

@@ -4,6 +4,8 @@ target_link_libraries(simulated_lockmark PRIVATE lm_cli)
 target_compile_options(simulated_lockmark PRIVATE -O1)
 share_headers(simulated_lockmark library -O1)
 
-script_test(simulated_commands_test commands_test.py $<TARGET_FILE:simulated_lockmark>
-  LABELS server)
-add_dependencies(simulated_commands_test simulated_lockmark)
+foreach(class IN ITEMS Runs Studies Causes Explanations)
+  string(TOLOWER simulated_${class}_test name)
+  script_test(${name} commands_test.py $<TARGET_FILE:simulated_lockmark> ${class} LABELS server)
+  add_dependencies(${name} simulated_lockmark)
+endforeach()

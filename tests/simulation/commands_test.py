@@ -1,4 +1,7 @@
-"""Fixed seeds of every simulated command. The first argument is the path of simulated_lockmark."""
+"""Fixed seeds of every simulated command: commands_test.py SIMULATED_LOCKMARK [CLASS...]
+
+CMakeLists.txt makes a test of each class, and they should take about equally long.
+"""
 import sys
 import unittest
 
@@ -17,6 +20,8 @@ class Commands(unittest.TestCase):
         self.assertFalse(reports, "\n" + "\n".join(reports))
         return seen
 
+
+class Runs(Commands):
     def test_run(self):
         seeds = range(350)
         seen = self.play("run", seeds)
@@ -27,6 +32,8 @@ class Commands(unittest.TestCase):
     def test_rare_runs(self):
         self.play("run", RARE_SEEDS)
 
+
+class Studies(Commands):
     def test_table(self):
         self.play("table", range(10))
 
@@ -56,6 +63,8 @@ class Commands(unittest.TestCase):
     def test_capacity(self):
         self.play("capacity", range(8))
 
+
+class Causes(Commands):
     def test_healthy_systems_get_a_plain_pass_on_a_mildly_noisy_host(self):
         seen = self.play("noisy_run", [*range(80), 189, 379, 60337])
         self.assertGreaterEqual(seen["plain"], 0.95 * seen["mild"], seen)
@@ -75,6 +84,8 @@ class Commands(unittest.TestCase):
         self.play("explain", [10551, 12668, 13688, 13796, 14037, 16245, 16544, 16730, 16800, 17017, 17838,
                               18441, 18840, 18996, 19088, 19512])
 
+
+class Explanations(Commands):
     def test_explanations_survive_their_experiment_and_name_most_limits(self):
         seen = self.play("explain", range(150))
         self.assertGreaterEqual(seen["named"], 0.7 * seen["limited"], seen)
@@ -82,4 +93,4 @@ class Commands(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])

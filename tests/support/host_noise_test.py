@@ -1,11 +1,8 @@
 """Shows host_noise.py real results with status 3, caused by the host and by other things."""
 import json
 import signal
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "environments"))
 from support import Case, host_noise, main, wait_for
 
 RUN = ("run", "small.yaml")

@@ -61,10 +61,9 @@ taken_port::taken_port(bool listening) : socket_(socket(AF_INET, SOCK_STREAM | S
   number_ = ntohs(address.sin_port);
 }
 
-std::string url_of(const backend& b, int port) {
-  const std::string_view scheme = b.topology;
+std::string url_of(const std::string& scheme, int port) {
   const bool login = scheme == "mysql" || scheme == "postgres";
-  return fmt::format("{}://{}127.0.0.1:{}{}", b.topology, login ? "somebody:hunter2@" : "", port,
+  return fmt::format("{}://{}127.0.0.1:{}{}", scheme, login ? "somebody:hunter2@" : "", port,
                      login ? "/lockmark" : "");
 }
 
@@ -87,6 +86,9 @@ std::string state_of(const config::target& server, const std::filesystem::path& 
         {"env", "ETCDCTL_API=3", "etcdctl", fmt::format("--endpoints=127.0.0.1:{}", port), "get",
          "--prefix", "", "--keys-only"},
         where);
+  }
+  if (server.scheme != "mysql") {
+    throw std::logic_error("add a way to list the data of " + server.scheme + " to state_of()");
   }
   return output_of({"mariadb", "--no-defaults", "--host=127.0.0.1", fmt::format("--port={}", port),
                     fmt::format("--user={}", server.user),

@@ -1,31 +1,18 @@
-// Common to the tests of the command line with servers: one row for each kind, a way to inspect a
-// run's leftovers, and a port that accepts and never answers.
+// Common to the tests of the command line with servers: a way to inspect a run's leftovers, and a
+// port that accepts and never answers.
 #pragma once
 
 #include <gmock/gmock.h>
 
 #include <filesystem>
-#include <ostream>
 #include <string>
 
 #include "deploy/local/process.hpp"
 #include "harness/job/target/target.hpp"
+#include "tests/support/backend_list.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
-
-struct backend {
-  const char* topology;  // of the local cluster, and the scheme of its URL
-  const char* server;    // the name of its one server
-};
-inline constexpr backend backends[] = {{"redis", "redis"},
-                                       {"zookeeper", "zookeeper"},
-                                       {"etcd", "etcd"},
-                                       {"mysql", "mariadb"},
-                                       {"postgres", "postgres"}};
-inline void PrintTo(const backend& b, std::ostream* out) {
-  *out << b.topology;
-}
 
 // A port of 127.0.0.1 that is in use for as long as the object lives.
 class taken_port {
@@ -40,7 +27,7 @@ class taken_port {
 };
 
 // "redis://127.0.0.1:PORT", for databases with a user and a password.
-std::string url_of(const backend& b, int port);
+std::string url_of(const std::string& scheme, int port);
 
 // A text that is equal before and after a run that cleans up: Redis's keys, the number of
 // ZooKeeper's nodes and of ephemeral ones, etcd's keys, a database's tables of this target, and

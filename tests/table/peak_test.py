@@ -3,7 +3,7 @@ import json
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "environments"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 from support import Case, Servers, main
 
 SHORT = ["--repeats", "1", *(word for setting in ("warmup=0s", "floor=0s", "stop.samples=5", "stop.duration=300ms",

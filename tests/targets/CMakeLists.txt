@@ -1,2 +1,10 @@
 end_to_end_test(pasted_targets_test SOURCES pasted_targets_test.cpp LABELS server)
 end_to_end_test(server_settings_cli_test SOURCES server_settings_cli_test.cpp LABELS server)
+
+tiered_python_test(addresses_test.py)
+tiered_python_test(bad_ports_test.py)
+tiered_python_test(failover_test.py)
+tiered_python_test(named_targets_test.py)
+tiered_python_test(one_cluster_test.py)
+tiered_python_test(second_target_test.py)
+tiered_python_test(split_target_test.py)

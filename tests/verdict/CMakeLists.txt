@@ -21,3 +21,6 @@ python_test(unserved_cli_test unserved_test.py LABELS extended)
 python_test(writes_test writes_test.py Quick LABELS server)
 python_test(writes_extended_test writes_test.py Extended LABELS extended)
 python_test(writes_interop_test writes_test.py Interop LABELS interop)
+
+tiered_python_test(explanations_test.py)
+tiered_python_test(root_causes_test.py)

@@ -3,8 +3,9 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
-from support import BACKENDS, Case, main  # noqa: E402
+sys.path.insert(0, str(HERE.parent / "support"))
+from backends import BACKENDS  # noqa: E402
+from support import Case, main  # noqa: E402
 
 CLIENT = ["--on", "local:redis", "--client", HERE / "slow_lock.py"]
 BRIEF = ["--set", "warmup=300ms", "--set", "floor=0s", "--set", "stop.samples=0"]

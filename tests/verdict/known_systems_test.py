@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from support import Case, Servers, main, wait_for  # noqa: E402
 
 CLIENT = ["--on", "local:redis", "--client", HERE / "flawed_lock.py"]

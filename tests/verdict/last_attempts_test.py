@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from support import ROOT, Case, Servers, main  # noqa: E402
 
 CLIENT = ["--client", "late_lock.py"]

@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "environments"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
 from support import Case, main
 
 SHORT = ["--duration", "2s", "--set", "floor=0s", "--set", "warmup=0s"]

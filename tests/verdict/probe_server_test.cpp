@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "runner/execution/execute.hpp"
+#include "tests/support/backend_list.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
@@ -43,8 +44,7 @@ TEST_P(probe_on, passes_every_built_in_lock) {
 }
 
 INSTANTIATE_TEST_SUITE_P(servers, probe_on,
-                         testing::Values("redis", "redis-independent", "zookeeper", "etcd", "mysql",
-                                         "postgres"));
+                         testing::ValuesIn(backend_names_and({"redis-independent"})));
 
 }  // namespace
 }  // namespace lockmark::cli

@@ -13,7 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from administration import output_of, sql  # noqa: E402
 from support import Case, Servers, main, with_hosts  # noqa: E402
 

@@ -3,7 +3,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from support import Case, main  # noqa: E402
 
 CLIENT = ["--on", "local:redis", "--client", HERE / "lapsing_lock.py"]

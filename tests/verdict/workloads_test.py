@@ -3,7 +3,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from support import LOCKMARK, Case, Servers, main  # noqa: E402
 
 BRIEF = ["--set", "warmup=0s", "--set", "floor=0s"]

@@ -8,7 +8,7 @@ from unittest import mock
 from urllib.parse import urlsplit
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "environments"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from administration import free_port, output_of, sql  # noqa: E402
 from support import ROOT, Case, Servers, main, wait_for  # noqa: E402
 

@@ -8,3 +8,6 @@ lockmark_test(zookeeper_clients_test SOURCES clients_test.cpp
   USES lm_zookeeper_test_server lm_exec LABELS interop)
 end_to_end_test(zookeeper_causes_cli_test SOURCES zookeeper_causes_cli_test.cpp
   USES lm_zookeeper LABELS extended)
+
+tiered_python_test(zookeeper_security_test.py)
+tiered_python_test(zookeeper_stall_test.py)

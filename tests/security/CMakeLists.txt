@@ -1,0 +1,5 @@
+tiered_python_test(credentials_test.py)
+tiered_python_test(markers_test.py)
+tiered_python_test(passwords_test.py EXTENDED interop)
+tiered_python_test(transport_test.py)
+tiered_python_test(verified_tls_test.py)

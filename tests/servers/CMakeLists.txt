@@ -1,0 +1,4 @@
+tiered_python_test(counter_sources_test.py)
+tiered_python_test(effective_settings_test.py EXTENDED interop)
+tiered_python_test(server_cpu_test.py)
+tiered_python_test(server_statistics_test.py)

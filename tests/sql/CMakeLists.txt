@@ -1,0 +1,4 @@
+tiered_python_test(plain_client_test.py)
+tiered_python_test(session_settings_test.py)
+tiered_python_test(sql_proxies_test.py)
+tiered_python_test(wait_timeout_test.py)
