@@ -2,9 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <charconv>
 #include <climits>
 #include <cmath>
+#include <ranges>
 
 namespace lockmark::stored {
 namespace {
@@ -12,10 +14,23 @@ namespace {
 struct saved_message {
   std::string id;
   std::vector<std::string> values;
-  LOCKMARK_FIELDS(id, values)
+  LOCKMARK_FIELDS(or_null(id), values)
 };
 
 }  // namespace
+
+std::string_view take_field_name(std::string_view& list) {
+  std::size_t length = 0;
+  for (int depth = 0; length < list.size() && (depth > 0 || list[length] != ','); ++length) {
+    if (list[length] == '(') ++depth;
+    if (list[length] == ')') --depth;
+  }
+  std::string_view entry = list.substr(0, length);
+  list.remove_prefix(std::min(list.size(), length + 1));
+  // The member is the last word of its entry.
+  entry = entry.substr(0, entry.find_last_not_of("() ") + 1);
+  return entry.substr(entry.find_last_of("( ") + 1);
+}
 
 void refuse(const place& at, const json& value, const char* expected) {
   std::string path;
@@ -88,6 +103,24 @@ void read_value(const json& from, const place& at, message& to) {
 
 void read_value(const json& from, const place& /*at*/, json& to) {
   to = from;
+}
+
+json encode(double value, const field_format& format) {
+  return format.is_whole ? json(std::llround(value)) : json(value);
+}
+
+json encode(const time_value& value, const field_format& /*format*/) {
+  return value.censored ? json(fmt::format("> {}", value.ns)) : json(value.ns);
+}
+
+json encode(const message& value, const field_format& /*format*/) {
+  return encode(saved_message{value.id, value.values});
+}
+
+bool is_saved(std::string_view name, const field_format& format) {
+  const auto is_name = [name](const auto& word) { return std::string_view(word) == name; };
+  return format.subset.empty() ||
+         std::ranges::any_of(std::views::split(format.subset, ' '), is_name);
 }
 
 }  // namespace lockmark::stored

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -42,16 +43,23 @@ struct place {
 // Throws json::type_error.
 [[noreturn]] void refuse(const place& at, const json& value, const char* expected);
 
+// Removes the first entry from the text of a LOCKMARK_FIELDS list, and returns its member's name.
+std::string_view take_field_name(std::string_view& list);
+
+// Calls `visit(name, member, format)` for each listed member.
+template <class Struct, class Visit>
+void for_each_formatted_field(Struct& value, Visit visit) {
+  std::string_view rest = Struct::field_names;
+  value.pass_fields([&](auto&&... entry) {
+    (visit(take_field_name(rest), as_field(entry).member, as_field(entry).format), ...);
+  });
+}
+
 // Calls `visit(name, member)` for each listed member.
 template <class Struct, class Visit>
 void for_each_field(Struct& value, Visit visit) {
-  std::string_view rest = Struct::field_names;
-  const auto next_name = [&rest] {
-    const std::string_view name = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(rest.size(), name.size() + 2));
-    return name;
-  };
-  std::apply([&](auto&... member) { (visit(next_name(), member), ...); }, value.fields());
+  for_each_formatted_field(value, [&visit](std::string_view name, auto& member,
+                                           const field_format&) { visit(name, member); });
 }
 
 void read_value(const json& from, const place& at, bool& to);
@@ -108,7 +116,7 @@ template <class Struct>
   requires(!Struct::field_names.empty())
 void read_value(const json& from, const place& at, Struct& to) {
   if (!from.is_object()) refuse(at, from, "JSON object");
-  for_each_field(to, [&](std::string_view name, auto& member) {
+  for_each_formatted_field(to, [&](std::string_view name, auto& member, const field_format&) {
     read_member(member_of(from, name), {&at, name}, member);
   });
 }
@@ -129,19 +137,53 @@ T decode_usable(const json& from) {
   return value;
 }
 
+json encode(double value, const field_format& format = {});
+json encode(const time_value& value, const field_format& format = {});
+json encode(const message& value, const field_format& format = {});
+
+template <class T, template <class...> class Template>
+inline constexpr bool is_instance_of = false;
+template <template <class...> class Template, class... Arguments>
+inline constexpr bool is_instance_of<Template<Arguments...>, Template> = true;
+
+// A `named` list, or a map with text keys.
 template <class T>
-json encode(const T& value) {
+concept keyed_by_text = std::is_same_v<const typename T::value_type::first_type, const std::string>;
+
+// Whether a struct that is saved in `format` has the field `name`.
+bool is_saved(std::string_view name, const field_format& format);
+
+template <class T>
+json encode(const T& value, const field_format& format = {});
+
+template <class T>
+void write_member(json& object, std::string_view name, const T& member,
+                  const field_format& format) {
+  json saved = encode(member, format);
+  if (format.is_blank || (format.is_blank_by_default && saved == encode(T{}, format))) {
+    if (format.may_be_absent) return;
+    saved = nullptr;
+  }
+  object[std::string(name)] = std::move(saved);
+}
+
+template <class T>
+json encode(const T& value, const field_format& format) {
   if constexpr (requires { T::field_names; }) {
     json object = json::object();
-    for_each_field(value, [&object](std::string_view name, const auto& member) {
-      object[std::string(name)] = encode(member);
+    for_each_formatted_field(value, [&](auto name, const auto& member, const field_format& own) {
+      if (is_saved(name, format)) write_member(object, name, member, own);
     });
     return object;
-  } else if constexpr (requires { value.has_value(); }) {
-    return value ? encode(*value) : json();
-  } else if constexpr (requires { value.front().fields(); }) {
+  } else if constexpr (is_instance_of<T, std::optional>) {
+    return value ? encode(*value, format) : json();
+  } else if constexpr (keyed_by_text<T>) {
+    json object = json::object();
+    for (const auto& [name, element] : value) object[name] = encode(element, format);
+    return object;
+  } else if constexpr (is_instance_of<T, std::vector>) {
     json list = json::array();
-    for (const auto& element : value) list.push_back(encode(element));
+    for (const auto& element : value) list.push_back(encode(element, format));
     return list;
   } else {
     return json(value);

@@ -50,6 +50,34 @@ TEST(decode, reads_what_encode_wrote) {
   EXPECT_TRUE(encode(before)["second"]["token"].is_null());
 }
 
+struct point {
+  int x = 0, y = 0;
+  LOCKMARK_FIELDS(x, y)
+};
+
+struct formats {
+  std::string note;
+  point origin, corner;
+  std::optional<int> extra;
+  int count = 0;
+  double mean = 0;
+  std::vector<number> times;
+  named<int> sizes;
+  bool is_empty() const { return count == 0; }
+  LOCKMARK_FIELDS(or_null(note), or_null(origin), only_fields("y", corner), or_absent(extra), count,
+                  is_empty(), null_if(count == 0, as_whole(mean)),
+                  absent_if(is_empty(), as_whole(times)), sizes)
+};
+
+TEST(encode, follows_the_format_of_each_field) {
+  EXPECT_EQ(encode(formats{}).dump(), R"({"note":null,"origin":null,"corner":{"y":0},"count":0,)"
+                                      R"("is_empty":true,"mean":null,"sizes":{}})");
+  const std::string full = R"({"note":"a","origin":{"x":0,"y":1},"corner":{"y":2},"extra":0,)"
+                           R"("count":1,"is_empty":false,"mean":0,"times":[3,null],)"
+                           R"("sizes":{"b":1,"a":2}})";
+  EXPECT_EQ(encode(decode<formats>(json::parse(full))).dump(), full);
+}
+
 // A misspelled member would never be read.
 template <class T>
 void expect_names_in(const std::string& schema, const T& value) {
