@@ -4,7 +4,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/output/junit/junit.hpp"
-#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/sheet/selection.hpp"
 #include "harness/output/verdict_view.hpp"
 
 namespace lockmark::report {
@@ -14,8 +14,12 @@ constexpr std::size_t most_extra_findings = 3;
 
 bool says(const sheet_section& section, const std::string& text) {
   return std::ranges::any_of(section.blocks, [&text](const sheet_block& block) {
-    const auto* const said = std::get_if<sheet_text>(&block);
-    return said != nullptr && said->text.find(text) != std::string::npos;
+    if (const auto* const list = std::get_if<sheet_list>(&block.content)) {
+      return std::ranges::any_of(
+          list->items, [&text](const list_item& item) { return item.content.text.contains(text); });
+    }
+    const auto* const said = std::get_if<sheet_text>(&block.content);
+    return said != nullptr && said->text.contains(text);
   });
 }
 
@@ -24,7 +28,7 @@ bool has_cell_with(const sheet& s, const std::string& text) {
   const auto is_in_row = [&](const auto& cells) { return std::ranges::any_of(cells, has_text); };
   for (const sheet_section& section : s.sections) {
     for (const sheet_block& block : section.blocks) {
-      const auto* const table = std::get_if<sheet_table>(&block);
+      const auto* const table = std::get_if<sheet_table>(&block.content);
       if (table != nullptr && std::ranges::any_of(table->rows, is_in_row)) return true;
     }
   }
@@ -37,28 +41,29 @@ void add_missing_limits(sheet& to) {
     const std::string line = verdicts::sentence_of(limit);
     const std::string result = text_of(limit.why);
     if (says(to.conclusion, line) || (!result.empty() && has_cell_with(to, result))) continue;
-    to.conclusion.add({line, text_role::line});
+    to.conclusion.add({line, text_role::line}, {.id = id_of(limit)});
   }
 }
 
 void add_headline(sheet& to) {
   const verdicts::verdict& v = to.verdict;
-  std::vector<sheet_block> lines;
-  if (to.made_for == medium::html) {
-    lines = {sheet_text{v.word(to.in), text_role::headline}, sheet_text{v.explanation(to.in)}};
-  } else {
-    lines = {sheet_text{.text = v.answer(to.in), .shade = tone_of(v), .emphasis = v.word(to.in)}};
-  }
-  to.conclusion.blocks.insert(to.conclusion.blocks.begin(), lines.begin(), lines.end());
+  sheet_section lines;
+  lines.add({v.word(to.in), text_role::headline}, {medium::html});
+  lines.add({v.explanation(to.in)}, {medium::html});
+  lines.add({.text = v.answer(to.in), .shade = tone_of(v), .emphasis = v.word(to.in)},
+            {medium::summary | medium::text | medium::markdown});
+  to.conclusion.blocks.insert(to.conclusion.blocks.begin(), lines.blocks.begin(),
+                              lines.blocks.end());
   to.has_headline = true;
 }
 
 void add_missing_findings(sheet& to) {
+  std::set<std::string> stated = stated_ids(to);
   std::size_t added = 0;
   for (const verdicts::obligation& o : to.verdict.findings()) {
-    const std::string why = text_of(o.why, to.in);
-    if (!why.empty() && says(to.conclusion, why)) continue;
-    to.conclusion.add({"note: " + verdicts::sentence_of(o, to.in), text_role::line});
+    if (!stated.insert(id_of(o)).second || says(to.conclusion, id_of(o))) continue;
+    to.conclusion.add({"note: " + verdicts::sentence_of(o, to.in), text_role::line},
+                      {.id = id_of(o)});
     if (++added == most_extra_findings) return;
   }
 }
@@ -81,6 +86,11 @@ std::vector<test_case> junit_cases(const output& result) {
   return cases;
 }
 
+std::string id_of(const verdicts::obligation& o) {
+  const std::string why = text_of(o.why);
+  return why.empty() || o.of == verdicts::kind::limit ? verdicts::sentence_of(o) : why;
+}
+
 void add_verdict(sheet& to) {
   if (to.has_headline) {
     if (to.lists_findings) add_missing_findings(to);
@@ -96,6 +106,7 @@ sheet filled_sheet(const output& result, medium made_for, const terminal& on) {
           .width = on.width,
           .verdict = verdicts::conclude(result.obligations)};
   result.fill(s);
+  keep_only(on.is_brief ? medium::summary : made_for, s);
   add_verdict(s);
   return s;
 }

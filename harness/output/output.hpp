@@ -24,8 +24,7 @@ struct terminal {
 // The functions own their data, and each is called only for the formats that need it. All of them
 // get the same verdict, which render() concludes from `obligations`.
 struct output {
-  // Fills the sheet from which text, Markdown and HTML are rendered. `sheet::made_for` and
-  // `sheet::verdict` are set.
+  // Fills the sheet from which text, Markdown and HTML are rendered. `sheet::verdict` is set.
   std::function<void(sheet&)> fill{};
   std::function<std::string(const verdicts::verdict&)> json{};
   std::function<std::string(const verdicts::verdict&)> csv{};
@@ -38,6 +37,9 @@ struct output {
 };
 
 sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
+
+// The id of a block that states a finding or a limit. Findings with the same reason share one.
+std::string id_of(const verdicts::obligation& o);
 
 // Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
 // It adds nothing that the conclusion already says.

@@ -10,6 +10,19 @@
 
 namespace lockmark::report {
 
+// The columns that the sheet uses of a terminal that is `width` wide.
+std::size_t usable_width(const sheet& s, std::size_t width);
+
+// A text with its indent and its label or bullet.
+std::vector<std::string> text_lines(const sheet_text& t, std::size_t width, const style& look = {});
+
+// A sheet that is already fitted and flattened.
+std::string summary_text(const sheet& s, std::size_t width, const style& look);
+
+// The width of a table on a terminal if no cell wraps.
+std::size_t natural_width(const sheet_table& table);
+void remove_column(std::size_t column, sheet_table& from);
+
 // The table, followed by notes on the columns that it had to leave out.
 std::string terminal_table(sheet_table table, std::size_t width, language in, const style& look);
 

@@ -1,11 +1,13 @@
 // A page of text, tables and charts whose numbers are already formatted. Every command describes
-// its result as a sheet, and the renderers turn it into terminal text, Markdown or HTML.
+// its result as one sheet, and the renderers turn it into a summary, plain text, Markdown or HTML.
+// Each block has a placement, from which they decide what to show. README.md has an example.
 //
 // All text in a sheet is untrusted. The renderers escape it.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,37 +17,63 @@
 #include "harness/analysis/verdict/verdict.hpp"
 #include "harness/base/messages/messages.hpp"
 #include "harness/output/rows/figures.hpp"
+#include "harness/output/sheet/placement.hpp"
 #include "harness/output/text/style.hpp"
 
 namespace lockmark::report {
 
-enum class medium : std::uint8_t { terminal, markdown, html };
+// Adds a full stop.
+std::string sentence_of(const message& m, language in);
 
 enum class text_role : std::uint8_t {
   paragraph,
-  headline,
-  item,  // of a bulleted list
-  line,  // a short fact; only Markdown gives it a bullet
-  note,  // a legend or a footnote
+  headline,  // bold in Markdown, unless it has an emphasis
+  item,      // of a bulleted list
+  line,      // a short fact; only Markdown gives it a bullet
+  note,      // a legend or a footnote
+  fact,      // a value after its label; without a label, it continues the fact before it
 };
 
 struct sheet_text {
   std::string text;
   text_role role = text_role::paragraph;
   tone shade = tone::plain;
-  std::size_t indent = 0;  // on a terminal
-  std::string emphasis{};  // a part of `text` that is bold in Markdown
-  std::string command{};   // follows `text`, and can be copied into a shell
+  std::size_t indent = 0;              // on a terminal
+  std::string emphasis{};              // a part of `text` that is bold in Markdown
+  std::string command{};               // follows `text`, and can be copied into a shell
+  std::optional<std::string> brief{};  // replaces `text` in the summary
+  bool keeps_line_breaks = false;      // on a terminal, for a stack trace
+  // Of a fact. On a terminal, the value starts `label_width` columns after the indent.
+  std::string label{};
+  std::size_t label_width = 0;
+  tone label_shade = tone::plain;
+};
+
+struct list_item {
+  sheet_text content;
+  std::string id{};      // as placement::id
+  std::size_t rank = 0;  // a summary omits the highest ranks first
+};
+
+// Texts of which a summary may show only some. An empty list is not shown.
+struct sheet_list {
+  std::vector<list_item> items{};
+  std::optional<sheet_text> lead{};  // the items continue this text, separated by commas
 };
 
 struct sheet_column {
   std::string group;  // a heading above adjacent columns; may be empty
   std::string name;
   bool is_number = true;
-  // The other members apply if a table is wider than the terminal.
+  // The next three members apply if a table is wider than the terminal.
   bool is_prose = false;    // its cells may wrap
   int drop_order = 0;       // above 0, the column may be left out; the lowest goes first
   bool may_factor = false;  // a note may replace the column if all its cells are equal
+  medium in = medium::all;
+  medium ranges_in = medium::all;      // the media that show the ranges of its cells
+  std::optional<std::string> brief{};  // replaces `name` in the summary
+  std::string covers{};                // the id of a block that stands in for the column
+  bool is_plot = false;                // the summary plots its cells' intervals, or leaves it out
 };
 
 // HTML draws it below the cell's text, from zero and on one scale for the whole column.
@@ -75,6 +103,8 @@ struct sheet_cell {
   std::string range{};     // follows `text`, unless the terminal is too narrow
   std::optional<cell_bar> bar{};
   std::optional<cell_interval> interval{};  // HTML draws it in place of `text`
+  std::optional<std::string> brief{};       // replaces `text` in the summary
+  std::vector<std::string> covers{};        // as placement::covers
 };
 
 struct sheet_table {
@@ -85,8 +115,10 @@ struct sheet_table {
   // Empty, or one per row. Adjacent rows with the same heading are shown below it. Markdown has no
   // such headings, so a table for it needs a column instead.
   std::vector<std::string> row_headings{};
-  std::string range_note{};   // explains the ranges, if any are shown
-  bool keeps_ranges = false;  // even on a narrow terminal
+  std::string range_note{};              // explains the ranges, if any are shown
+  bool keeps_ranges = false;             // even on a narrow terminal
+  std::vector<std::size_t> row_ranks{};  // empty, or one per row, as list_item::rank
+  std::vector<std::string> notes{};      // below the table
 };
 
 enum class axis_kind : std::uint8_t { automatic, linear, logarithmic };
@@ -163,34 +195,49 @@ struct sheet_timeline {
   std::vector<timeline_lane> lanes{};
 };
 
-using sheet_block = std::variant<sheet_text, sheet_table, sheet_chart, sheet_timeline>;
+// A picture that draws itself, only for the medium that shows it. Its functions own their data and
+// escape their text. Either may be missing, which leaves the figure out of its media.
+struct sheet_figure {
+  // Lines of at most `width` columns, for a terminal or for a code block in Markdown.
+  std::function<std::vector<std::string>(std::size_t width, const style&)> draw{};
+  std::function<std::string()> markup{};  // from a template, for HTML
+  std::size_t indent = 0;                 // on a terminal
+};
+
+struct sheet_block {
+  std::variant<sheet_text, sheet_list, sheet_table, sheet_chart, sheet_timeline, sheet_figure>
+      content;
+  placement place{};
+};
 
 struct sheet_section {
   std::string title{};     // may be empty
-  bool is_folded = false;  // in Markdown and HTML
+  bool is_folded = false;  // in Markdown and HTML; the summary leaves it out
   std::vector<sheet_block> blocks{};
+  medium in = medium::all;
 
-  void add(sheet_text text) { blocks.emplace_back(std::move(text)); }
-  void add_table(sheet_table table) { blocks.emplace_back(std::move(table)); }
-  void add_chart(sheet_chart chart) { blocks.emplace_back(std::move(chart)); }
-  void add_timeline(sheet_timeline timeline) { blocks.emplace_back(std::move(timeline)); }
-  void add_all(const std::vector<std::string>& texts, text_role role) {
-    for (const std::string& text : texts) add({text, role});
-  }
+  void add(sheet_text text, placement place = {});
+  void add_list(sheet_list list, placement place = {});
+  void add_table(sheet_table table, placement place = {});
+  void add_chart(sheet_chart chart, placement place = {});
+  void add_timeline(sheet_timeline timeline, placement place = {});
+  void add_figure(sheet_figure figure, placement place = {});
+  // As one list.
+  void add_all(const std::vector<std::string>& texts, text_role role, placement place = {});
 };
 
 struct sheet {
+  // Deprecated: use placements.
   medium made_for = medium::html;
-  // The sheet must fit one screen. It leaves out the method and the folded sections, and ends with
-  // the conclusion.
   bool is_brief = false;
-  std::size_t width = 200;  // of the terminal
+  std::size_t width = 200;
+
   language in = language::english;
   std::string title{};           // of the HTML page
   std::string markdown_title{};  // may be empty
   // A comment on a pull request has small headings and at most most_markdown_bytes.
   bool is_comment = false;
-  // HTML always shows the conclusion first, in the color of the verdict.
+  // HTML always shows the conclusion first, in the color of the verdict. The summary ends with it.
   sheet_section conclusion{};
   bool starts_with_conclusion = false;
   verdicts::verdict verdict = verdicts::conclude({});
@@ -198,12 +245,13 @@ struct sheet {
   bool lists_findings = false;  // it should also name each finding, which add_verdict() completes
   std::vector<std::string> method{};  // with the provenance; HTML folds it, at the end
   std::vector<sheet_section> sections{};
+  std::size_t summary_lines = 21;       // leaves room for the path of the report and the prompt
+  std::size_t most_columns = no_limit;  // of a terminal that it uses
+  std::string html_style{};             // from a template, for the markup of its figures
 
   // The reference is valid until the next call.
-  sheet_section& add_section(std::string heading = "", bool is_folded = false) {
-    sections.push_back({std::move(heading), is_folded});
-    return sections.back();
-  }
+  sheet_section& add_section(std::string heading = "", bool is_folded = false,
+                             medium shown_in = medium::all);
   void add_method(const std::vector<std::string>& lines) {
     method.insert(method.end(), lines.begin(), lines.end());
   }
@@ -212,6 +260,9 @@ struct sheet {
 // No line is wider than `width`. A table that is too wide loses the columns that allow it, and is
 // then split into several, each with the key columns.
 std::string sheet_terminal(const sheet& s, std::size_t width, const style& look = {});
+// The same for one screen. It is longer than sheet::summary_lines only if the blocks' priorities
+// do not allow less, or if the terminal is narrower than 80 columns.
+std::string sheet_summary(const sheet& s, std::size_t width, const style& look = {});
 std::string sheet_markdown(const sheet& s);
 // One self-contained file without scripts.
 std::string sheet_html(const sheet& s);

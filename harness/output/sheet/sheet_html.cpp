@@ -3,6 +3,7 @@
 #include <array>
 
 #include "harness/output/sheet/parts.hpp"
+#include "harness/output/sheet/selection.hpp"
 #include "harness/output/sheet/shell.hpp"
 #include "harness/output/text/escape.hpp"
 #include "harness/output/text/formats.hpp"
@@ -28,8 +29,9 @@ const char* cell_class(tone shade) {
 }
 
 json text_block(const sheet_text& t) {
-  constexpr std::array roles{"paragraph", "headline", "item", "line", "note"};
+  constexpr std::array roles{"paragraph", "headline", "item", "line", "note", "line"};
   return {{"role", roles.at(static_cast<std::size_t>(t.role))},
+          {"label", t.label},
           {"text", t.text},
           {"command", t.command}};
 }
@@ -120,18 +122,21 @@ void add_table_blocks(const sheet_table& table, json& blocks) {
   if (!table.range_note.empty() && has_ranges(table)) {
     blocks.push_back(text_block({table.range_note, text_role::note}));
   }
+  for (const std::string& note : table.notes) blocks.push_back(text_block({note, text_role::note}));
 }
 
 json blocks_data(const sheet_section& section) {
   json blocks = json::array();
   for (const sheet_block& block : section.blocks) {
-    if (const auto* text = std::get_if<sheet_text>(&block)) {
+    if (const auto* text = std::get_if<sheet_text>(&block.content)) {
       blocks.push_back(text_block(*text));
-    } else if (const auto* table = std::get_if<sheet_table>(&block)) {
+    } else if (const auto* table = std::get_if<sheet_table>(&block.content)) {
       add_table_blocks(*table, blocks);
-    } else if (const auto* timeline = std::get_if<sheet_timeline>(&block)) {
+    } else if (const auto* timeline = std::get_if<sheet_timeline>(&block.content)) {
       blocks.push_back({{"timeline", timeline_drawing(*timeline)}});
-    } else if (json chart = chart_drawing(std::get<sheet_chart>(block)); !chart.is_null()) {
+    } else if (const auto* figure = std::get_if<sheet_figure>(&block.content)) {
+      if (figure->markup) blocks.push_back({{"markup", figure->markup()}});
+    } else if (json chart = chart_drawing(std::get<sheet_chart>(block.content)); !chart.is_null()) {
       // Adjacent charts share a grid.
       if (blocks.empty() || !blocks.back().contains("charts")) blocks.push_back(json::object());
       blocks.back()["charts"].push_back(std::move(chart));
@@ -159,22 +164,23 @@ std::string html_document(const html_page& page) {
 }
 
 std::string section_html(const sheet_section& section) {
-  return filled_markup("sheet_blocks", {{"blocks", blocks_data(section)}});
+  const sheet shown = selected({.conclusion = section}, medium::html);
+  return filled_markup("sheet_blocks", {{"blocks", blocks_data(shown.conclusion)}});
 }
 
-html_page page_of(const sheet& s) {
+html_page page_of(sheet s) {
+  s.add_section(s.in == language::chinese ? "方法" : "Method", true)
+      .add_all(s.method, text_role::line);
+  s = selected(std::move(s), medium::html);
   json data{{"verdict", box_class(tone_of(s.verdict))}, {"conclusion", blocks_data(s.conclusion)}};
-  const auto add = [&data](const sheet_section& section) {
-    if (section.blocks.empty()) return;
+  for (const sheet_section& section : s.sections) {
+    if (section.blocks.empty()) continue;
     data["sections"].push_back({{"heading", section.title},
                                 {"is_folded", section.is_folded},
                                 {"blocks", blocks_data(section)}});
-  };
-  for (const sheet_section& section : s.sections) add(section);
-  sheet_section method{s.in == language::chinese ? "方法" : "Method", true};
-  method.add_all(s.method, text_role::line);
-  add(method);
-  return {.in = s.in, .title = s.title, .main = filled_markup("sheet", data)};
+  }
+  return {
+      .in = s.in, .title = s.title, .style = s.html_style, .main = filled_markup("sheet", data)};
 }
 
 std::string sheet_html(const sheet& s) {

@@ -1,7 +1,9 @@
 // A sheet as Markdown.
 #include <fmt/core.h>
 
+#include "harness/base/lists.hpp"
 #include "harness/output/sheet/parts.hpp"
+#include "harness/output/sheet/selection.hpp"
 #include "harness/output/text/escape.hpp"
 #include "harness/output/text/markdown.hpp"
 
@@ -36,14 +38,16 @@ class markdown_writer {
       add_heading(heading_, section.title);
     }
     for (const sheet_block& block : section.blocks) {
-      if (const auto* text = std::get_if<sheet_text>(&block)) {
+      if (const auto* text = std::get_if<sheet_text>(&block.content)) {
         add_text(*text);
-      } else if (const auto* table = std::get_if<sheet_table>(&block)) {
+      } else if (const auto* table = std::get_if<sheet_table>(&block.content)) {
         add_table(*table);
-      } else if (const auto* timeline = std::get_if<sheet_timeline>(&block)) {
+      } else if (const auto* timeline = std::get_if<sheet_timeline>(&block.content)) {
         add_plot(timeline->title, timeline_text(*timeline, plot_width));
+      } else if (const auto* figure = std::get_if<sheet_figure>(&block.content)) {
+        if (figure->draw) add_plot("", joined(figure->draw(plot_width, {}), {}, "\n"));
       } else {
-        add_chart(std::get<sheet_chart>(block));
+        add_chart(std::get<sheet_chart>(block.content));
       }
     }
     if (section.is_folded) add_block("</details>\n");
@@ -64,8 +68,12 @@ class markdown_writer {
   }
 
   void add_text(const sheet_text& t) {
+    if (t.role == text_role::fact) {
+      const std::string start = t.label.empty() ? "  " : "- **" + markdown_text(t.label) + "**: ";
+      return add_block(start + markdown_text(t.text) + "\n", true);
+    }
     const bool is_item = t.role == text_role::item || t.role == text_role::line;
-    std::string line = t.role == text_role::headline
+    std::string line = t.role == text_role::headline && t.emphasis.empty()
                            ? "**" + markdown_text(t.text) + "**"
                            : with_emphasis(markdown_line(t.text), t.emphasis);
     if (!t.command.empty()) line += " " + markdown_code(t.command);
@@ -90,6 +98,7 @@ class markdown_writer {
     }
     add_block(lines);
     if (!table.range_note.empty() && has_ranges(table)) add_text({table.range_note});
+    for (const std::string& note : table.notes) add_text({note});
   }
 
   void add_chart(const sheet_chart& chart) {
@@ -112,12 +121,7 @@ class markdown_writer {
 
 std::string sheet_markdown(const sheet& s) {
   markdown_writer out(s);
-  if (s.starts_with_conclusion) out.add(s.conclusion);
-  sheet_section method;
-  method.add_all(s.method, text_role::line);
-  out.add(method);
-  for (const sheet_section& section : s.sections) out.add(section);
-  if (!s.starts_with_conclusion) out.add(s.conclusion);
+  for (const sheet_section& section : full_sections(s, medium::markdown)) out.add(section);
   return s.is_comment ? markdown_cut(out.finish()) : out.finish();
 }
 

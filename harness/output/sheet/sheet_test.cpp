@@ -110,11 +110,11 @@ TEST(sheet, draws_every_point_inside_its_chart) {
 }
 
 TEST(sheet, ends_one_screen_with_its_conclusion_and_omits_details) {
-  sheet s{.is_brief = true, .starts_with_conclusion = true, .method = {"method"}};
+  sheet s{.starts_with_conclusion = true, .method = {"method"}};
   s.conclusion.add({"answer"});
   s.add_section().add({"evidence"});
   s.add_section("details", true).add({"statistics"});
-  EXPECT_EQ(sheet_terminal(s, 80), "evidence\n\nanswer\n");
+  EXPECT_EQ(sheet_summary(s, 80), "evidence\n\nanswer\n");
 }
 
 TEST(sheet, scales_the_bars_of_a_column_to_its_longest_range) {

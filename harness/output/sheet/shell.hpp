@@ -27,7 +27,7 @@ struct sheet_section;
 std::string section_html(const sheet_section& section);
 
 // The parts of the page that sheet_html() renders.
-html_page page_of(const sheet& s);
+html_page page_of(sheet s);
 
 // One self-contained file. Its content security policy forbids loading anything.
 std::string html_document(const html_page& page);

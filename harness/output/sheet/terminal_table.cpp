@@ -54,9 +54,11 @@ class aligned_table {
     }
   }
 
+  std::size_t full_width() const { return span(0, shown_.size()); }
+
   // With its prose wrapped.
   std::size_t least_width() const {
-    std::size_t width = span(0, shown_.size());
+    std::size_t width = full_width();
     for (std::size_t i = 0; i < shown_.size(); ++i) width -= spare_prose(i);
     return width;
   }
@@ -68,7 +70,7 @@ class aligned_table {
       const bool is_long_text = !column(i).is_number && widths_[i] > narrowest_text;
       return std::pair(spare_prose(i) > 0 ? 2 : is_long_text ? 1 : 0, widths_[i]);
     };
-    while (span(0, shown_.size()) > width) {
+    while (full_width() > width) {
       std::size_t widest = 0;
       for (std::size_t i = 1; i < shown_.size(); ++i) {
         if (priority(i) > priority(widest)) widest = i;
@@ -294,6 +296,12 @@ class table_fitter {
 };
 
 }  // namespace
+
+std::size_t natural_width(const sheet_table& table) {
+  column_list all(table.columns.size());
+  std::iota(all.begin(), all.end(), 0);
+  return aligned_table(table, natural_widths(table), std::move(all)).full_width();
+}
 
 std::string terminal_table(sheet_table table, std::size_t width, language in, const style& look) {
   return table_fitter(std::move(table), width).text(in, look);

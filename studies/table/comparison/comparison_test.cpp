@@ -39,13 +39,16 @@ sheet sheet_of(const comparison& c, language in, medium made_for = medium::termi
 }
 
 const sheet_table& table_in(const sheet& s) {
-  return std::get<sheet_table>(s.sections.at(0).blocks.at(0));
+  return std::get<sheet_table>(s.sections.at(0).blocks.at(0).content);
 }
 
 std::vector<std::string> texts_in(const sheet_section& section) {
   std::vector<std::string> texts;
   for (const sheet_block& block : section.blocks) {
-    if (const auto* text = std::get_if<sheet_text>(&block)) texts.push_back(text->text);
+    if (const auto* text = std::get_if<sheet_text>(&block.content)) texts.push_back(text->text);
+    if (const auto* list = std::get_if<sheet_list>(&block.content)) {
+      for (const list_item& item : list->items) texts.push_back(item.content.text);
+    }
   }
   return texts;
 }
@@ -115,7 +118,7 @@ TEST(sweep, has_one_line_per_lock) {
   EXPECT_THAT(texts_in(table_in(s).rows.at(1)),
               ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂"));
   const sheet page = sheet_of(c, language::english, medium::html);
-  const auto& chart = std::get<sheet_chart>(page.sections.at(0).blocks.at(1));
+  const auto& chart = std::get<sheet_chart>(page.sections.at(0).blocks.at(1).content);
   ASSERT_EQ(chart.series.size(), 2U);
   EXPECT_EQ(chart.series[1].points.size(), 3U);
 }

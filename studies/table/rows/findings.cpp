@@ -134,10 +134,6 @@ verdicts::verdict joint_verdict(const row_refs& rows) {
   return verdicts::conclude(std::move(all));
 }
 
-std::string sentence_of(const message& m, language in) {
-  return text_of(m, in) + (in == language::chinese ? "。" : ".");
-}
-
 const char* semicolon(language in) {
   return in == language::chinese ? "；" : "; ";
 }

@@ -40,9 +40,6 @@ layout_parts parts_for(const sheet& s);
 
 verdicts::verdict joint_verdict(const row_refs& rows);
 
-// Adds a full stop.
-std::string sentence_of(const message& m, language in);
-
 const char* semicolon(language in);
 
 // The rows of each lock and topology, in the order of their first row.

@@ -238,7 +238,7 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
 void fit_for_review(sheet_section& section) {
   std::vector<sheet_block> blocks;
   for (sheet_block& block : section.blocks) {
-    auto* const table = std::get_if<sheet_table>(&block);
+    auto* const table = std::get_if<sheet_table>(&block.content);
     while (table != nullptr && table->columns.size() > most_review_columns && drop_column(*table)) {
     }
     // The columns that remain continue in another table, after the key columns.
@@ -251,7 +251,7 @@ void fit_for_review(sheet_section& section) {
       };
       split(first.columns, table->columns);
       for (std::size_t i = 0; i < first.rows.size(); ++i) split(first.rows[i], table->rows[i]);
-      blocks.emplace_back(std::move(first));
+      blocks.push_back({std::move(first)});
     }
     blocks.push_back(std::move(block));
   }
@@ -297,7 +297,7 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
   const std::size_t omitted =
       std::min(lines + 1 - screen_lines, table.rows.size() - fewest_screen_rows);
   keep_rows(table, parts.sources, table.rows.size() - omitted);
-  section.blocks.front() = std::move(table);
+  section.blocks.front().content = std::move(table);
   section.add({sentence_of({"short_rows", {with_separators(omitted)}}, to.in), text_role::note});
 }
 

@@ -1,0 +1,45 @@
+#include "harness/output/sheet/sheet.hpp"
+
+namespace lockmark::report {
+
+std::string sentence_of(const message& m, language in) {
+  return text_of(m, in) + (in == language::chinese ? "。" : ".");
+}
+
+void sheet_section::add(sheet_text text, placement place) {
+  blocks.push_back({std::move(text), std::move(place)});
+}
+
+void sheet_section::add_list(sheet_list list, placement place) {
+  blocks.push_back({std::move(list), std::move(place)});
+}
+
+void sheet_section::add_table(sheet_table table, placement place) {
+  blocks.push_back({std::move(table), std::move(place)});
+}
+
+void sheet_section::add_chart(sheet_chart chart, placement place) {
+  blocks.push_back({std::move(chart), std::move(place)});
+}
+
+void sheet_section::add_timeline(sheet_timeline timeline, placement place) {
+  blocks.push_back({std::move(timeline), std::move(place)});
+}
+
+void sheet_section::add_figure(sheet_figure figure, placement place) {
+  blocks.push_back({std::move(figure), std::move(place)});
+}
+
+void sheet_section::add_all(const std::vector<std::string>& texts, text_role role,
+                            placement place) {
+  sheet_list list;
+  for (const std::string& text : texts) list.items.push_back({{text, role}});
+  if (!texts.empty()) add_list(std::move(list), std::move(place));
+}
+
+sheet_section& sheet::add_section(std::string heading, bool is_folded, medium shown_in) {
+  sections.push_back({std::move(heading), is_folded, {}, shown_in});
+  return sections.back();
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,267 @@
+// Fits a sheet into one screen.
+//
+// Tables first lose the columns that are too wide. Then, while the summary is too long, the fitter
+// drops the optional blocks from top to bottom, and after them takes one row, item or line at a
+// time from the tallest block that may be shortened. Each step only tightens a block's placement.
+// The summary is then laid out again from the whole sheet, so that a block that was left out as a
+// repeat returns when the block or row that covered it goes.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "harness/base/strings.hpp"
+#include "harness/output/sheet/parts.hpp"
+#include "harness/output/sheet/selection.hpp"
+#include "harness/output/text/wrap.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using rank_list = std::vector<std::size_t>;
+
+constexpr std::size_t usual_screen_width = 80;
+constexpr std::size_t narrowest_plot = 9;
+constexpr std::size_t widest_plot = 25;
+
+bool has_bad_cell(const std::vector<sheet_cell>& row) {
+  return std::ranges::contains(row, tone::bad, &sheet_cell::shade);
+}
+
+bool is_bad_text(const sheet_text& t) {
+  return t.shade == tone::bad || t.label_shade == tone::bad;
+}
+
+bool is_bad_item(const list_item& item) {
+  return is_bad_text(item.content);
+}
+
+bool may_drop(const sheet_block& block) {
+  if (block.place.level != priority::optional || block.place.in == medium::none) return false;
+  if (!block.place.covers.empty()) return true;  // other blocks take its place
+  if (const auto* text = std::get_if<sheet_text>(&block.content)) return !is_bad_text(*text);
+  if (const auto* list = std::get_if<sheet_list>(&block.content))
+    return std::ranges::none_of(list->items, is_bad_item);
+  const auto* table = std::get_if<sheet_table>(&block.content);
+  return table == nullptr || std::ranges::none_of(table->rows, has_bad_cell);
+}
+
+std::size_t entries_in(const sheet_block& block) {
+  if (const auto* list = std::get_if<sheet_list>(&block.content)) return list->items.size();
+  const auto* table = std::get_if<sheet_table>(&block.content);
+  return table == nullptr ? 0 : table->rows.size();
+}
+
+// Chooses the bad entries, then those with the lowest ranks, and then the first ones.
+class kept_entries {
+ public:
+  kept_entries(const std::vector<bool>& is_bad, const rank_list& ranks, std::size_t most)
+      : kept_(ranks.size()) {
+    std::ranges::iota(kept_, std::size_t{0});
+    std::ranges::stable_sort(kept_, {},
+                             [&](std::size_t i) { return std::pair(!is_bad[i], ranks[i]); });
+    for (; kept_.size() > most; kept_.pop_back()) omitted_.push_back(ranks[kept_.back()]);
+    std::ranges::sort(kept_);
+    std::ranges::sort(omitted_);
+  }
+
+  // Keeps their order.
+  template <class Entry>
+  void apply_to(std::vector<Entry>& entries) const {
+    if (entries.empty()) return;
+    std::vector<Entry> all = std::exchange(entries, {});
+    for (const std::size_t i : kept_) entries.push_back(std::move(all[i]));
+  }
+
+  const rank_list& omitted() const { return omitted_; }
+
+ private:
+  std::vector<std::size_t> kept_;
+  rank_list omitted_;
+};
+
+void drop_wide_columns(std::size_t width, language in, sheet_table& table) {
+  std::size_t unexplained = 0;
+  while (natural_width(table) > width) {
+    const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
+      return std::pair(c.drop_order == 0, c.drop_order);
+    });
+    if (next->drop_order == 0) break;
+    if (next->covers.empty()) ++unexplained;
+    remove_column(static_cast<std::size_t>(next - table.columns.begin()), table);
+  }
+  if (unexplained > 0)
+    table.notes.push_back(sentence_of({"short_columns", {std::to_string(unexplained)}}, in));
+}
+
+// The plots get the width that the other columns leave.
+void draw_plot_column(std::size_t width, sheet_table& table) {
+  const auto column = static_cast<std::size_t>(
+      std::ranges::find_if(table.columns, &sheet_column::is_plot) - table.columns.begin());
+  if (column == table.columns.size()) return;
+  table.columns[column].name.clear();
+  for (auto& row : table.rows) row[column].text.clear();
+  const std::size_t room = width - std::min(width, natural_width(table));
+  if (room < narrowest_plot) return remove_column(column, table);
+  for (auto& row : table.rows) {
+    sheet_cell& cell = row[column];
+    if (cell.interval) cell.text = interval_plot(*cell.interval, std::min(room, widest_plot));
+  }
+  table.notes.emplace_back(
+      "-o- 95 % interval   | no change   : tolerance   ] a PASS rules out worse");
+}
+
+class summary_fitter {
+ public:
+  summary_fitter(sheet s, std::size_t width) : whole_(std::move(s)), width_(width) {
+    // A narrow terminal scrolls rather than lose more text.
+    height_ = std::max(whole_.summary_lines, whole_.summary_lines * usual_screen_width / width);
+    keep_only(medium::summary, whole_);
+    for (sheet_block* const block : blocks_of(whole_)) {
+      auto* const table = std::get_if<sheet_table>(&block->content);
+      if (table == nullptr) continue;
+      draw_plot_column(width_, *table);
+      drop_wide_columns(width_, whole_.in, *table);
+      // Saves steps: no more rows than this can fit.
+      placement& place = block->place;
+      if (place.level == priority::shortened)
+        place.most = std::min(place.most, std::max(place.fewest + 1, height_));
+    }
+  }
+
+  sheet fitted() {
+    while (true) {
+      sheet shown = laid_out();
+      const bool is_final = height_of(shown) <= height_ || (!drop_one() && !shorten_one(shown));
+      if (!is_final) continue;
+      flatten(shown);
+      return shown;
+    }
+  }
+
+ private:
+  // Has the same blocks as `whole_`, cut as their placements say. Rows go first, because their
+  // cells may cover other blocks.
+  sheet laid_out() {
+    sheet shown = whole_;
+    const std::vector<sheet_block*> blocks = blocks_of(shown);
+    for (sheet_block* const block : blocks) {
+      if (auto* table = std::get_if<sheet_table>(&block->content)) cut_rows(block->place, *table);
+    }
+    hide_repeats(shown);
+    entries_.clear();
+    for (sheet_block* const block : blocks) {
+      entries_.push_back(std::min(entries_in(*block), block->place.most));
+      if (auto* list = std::get_if<sheet_list>(&block->content)) cut_items(block->place, *list);
+      if (auto* text = std::get_if<sheet_text>(&block->content)) cut_lines(block->place, *text);
+    }
+    return shown;
+  }
+
+  void cut_rows(const placement& place, sheet_table& table) const {
+    if (table.rows.size() <= place.most) return;
+    std::vector<bool> is_bad;
+    std::ranges::transform(table.rows, std::back_inserter(is_bad), has_bad_cell);
+    table.row_ranks.resize(table.rows.size());
+    const kept_entries kept(is_bad, table.row_ranks, place.most);
+    kept.apply_to(table.rows);
+    kept.apply_to(table.row_headings);
+    const message count{"short_rows", {with_separators(kept.omitted().size())}};
+    table.notes.push_back(place.note ? place.note(kept.omitted()) : sentence_of(count, whole_.in));
+  }
+
+  void cut_items(const placement& place, sheet_list& list) const {
+    if (list.items.empty()) return;
+    std::vector<bool> is_bad;
+    rank_list ranks;
+    for (const list_item& item : list.items) {
+      is_bad.push_back(is_bad_item(item));
+      ranks.push_back(item.rank);
+    }
+    const sheet_text first = list.items.front().content;
+    const kept_entries kept(is_bad, ranks, std::max<std::size_t>(place.most, 1));
+    kept.apply_to(list.items);
+    if (std::string& label = list.items.front().content.label; label.empty()) label = first.label;
+    const std::size_t omitted = kept.omitted().size();
+    const bool ends_with_count = !place.note && (list.lead || first.role == text_role::fact);
+    for (list_item& item : list.items) {
+      const bool has_count = omitted > 0 && ends_with_count && &item == &list.items.back();
+      cut_lines(place, item.content,
+                !has_count  ? ""
+                : list.lead ? fmt::format(" and {} more", omitted)
+                            : fmt::format(" (+{} more)", omitted));
+    }
+    if (omitted == 0 || ends_with_count) return;
+    list.items.push_back({{place.note ? place.note(kept.omitted())
+                                      : counted(omitted, "more note") + ": see --verbose",
+                           first.role == text_role::fact ? text_role::paragraph : first.role}});
+  }
+
+  // Appends `end`, which is never cut.
+  void cut_lines(const placement& place, sheet_text& t, const std::string& end = "") const {
+    const std::string whole = std::exchange(t.text, t.text + end);
+    if (place.most_lines == no_limit) return;
+    const bool has_hint = t.role != text_role::fact && whole_.in == language::english;
+    const std::string dots = has_hint ? " ... (see --verbose)" : " ...";
+    for (std::size_t columns = place.most_lines * width_;
+         columns > 0 && text_lines(t, width_).size() > place.most_lines; --columns) {
+      t.text = terminal_lines(whole, columns).front() + dots + end;
+    }
+  }
+
+  std::size_t height_of(sheet shown) const {
+    flatten(shown);
+    return static_cast<std::size_t>(std::ranges::count(summary_text(shown, width_, {}), '\n'));
+  }
+
+  bool drop_one() {
+    for (sheet_block* const block : blocks_of(whole_)) {
+      if (!may_drop(*block)) continue;
+      block->place.in = medium::none;
+      return true;
+    }
+    return false;
+  }
+
+  // False if no block can be shorter.
+  bool shorten_one(sheet& shown) {
+    const std::vector<sheet_block*> originals = blocks_of(whole_), blocks = blocks_of(shown);
+    std::vector<std::pair<std::size_t, std::size_t>> by_height;
+    for (std::size_t i = 0; i < blocks.size(); ++i) {
+      if (blocks[i]->place.level != priority::shortened) continue;
+      by_height.emplace_back(height_of({.conclusion = {.blocks = {*blocks[i]}}}), i);
+    }
+    std::ranges::sort(by_height, std::greater{});
+    for (const auto& [height, i] : by_height) {
+      if (height > 1 && tighten(*originals[i], entries_[i], height)) return true;
+    }
+    return false;
+  }
+
+  static bool tighten(sheet_block& block, std::size_t entries, std::size_t height) {
+    placement& place = block.place;
+    const bool is_table = std::holds_alternative<sheet_table>(block.content);
+    // The note on a single omitted row would take its line.
+    if (entries > place.fewest && (!is_table || entries_in(block) > place.fewest + 1)) {
+      place.most = entries - 1;
+      return true;
+    }
+    if (is_table || place.most_lines <= 1) return false;
+    place.most_lines = std::min(place.most_lines, height) - 1;
+    return true;
+  }
+
+  sheet whole_;
+  std::size_t width_;
+  std::size_t height_;
+  std::vector<std::size_t> entries_;  // the rows or items that laid_out() kept of each block
+};
+
+}  // namespace
+
+std::string sheet_summary(const sheet& s, std::size_t width, const style& look) {
+  width = usable_width(s, width);
+  return summary_text(summary_fitter(s, width).fitted(), width, look);
+}
+
+}  // namespace lockmark::report
