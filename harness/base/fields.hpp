@@ -6,7 +6,9 @@
 //
 //   LOCKMARK_FIELDS(name, or_null(comment), null_if(count == 0, as_whole(mean_ns)))
 //
-// An entry can also call a member function. Its result is written, and ignored when reading.
+// An entry can also call a member function. Its result is written, and ignored when reading. A
+// member of a member, such as `shown.rules`, is saved under its last name. An enum is saved as one
+// of its names, which `enum_names(Enum)` must return in the order of the enumerators.
 #pragma once
 
 #include <string_view>
@@ -20,6 +22,8 @@ struct field_format {
   bool is_blank_by_default = false;  // likewise, if it equals a default-constructed value
   bool is_whole = false;
   bool is_never_null = false;
+  bool is_required = false;
+  bool is_in_seconds = false;
   std::string_view subset{};  // the nested fields that are saved, between spaces; empty means all
 };
 
@@ -79,6 +83,25 @@ auto never_null(auto&& member) {
   auto field = as_field(member);
   field.format.is_never_null = true;
   return field;
+}
+
+// Refuses a document in which the member is missing or null.
+auto required(auto&& member) {
+  auto field = as_field(member);
+  field.format.is_required = true;
+  return field;
+}
+
+// Saves a duration as seconds with three decimals, instead of whole milliseconds.
+auto as_seconds(auto&& member) {
+  auto field = as_field(member);
+  field.format.is_in_seconds = true;
+  return field;
+}
+
+// Saves a member under another name. It must be the outermost function of its entry.
+auto saved_as(std::string_view /*name*/, auto&& member) {
+  return as_field(member);
 }
 
 // Saves only the named fields of a struct, or of each struct in a list.

@@ -27,9 +27,13 @@ std::string_view take_field_name(std::string_view& list) {
   }
   std::string_view entry = list.substr(0, length);
   list.remove_prefix(std::min(list.size(), length + 1));
+  if (entry.contains("saved_as(")) {
+    entry.remove_prefix(entry.find('"') + 1);
+    return entry.substr(0, entry.find('"'));
+  }
   // The member is the last word of its entry.
   entry = entry.substr(0, entry.find_last_not_of("() ") + 1);
-  return entry.substr(entry.find_last_of("( ") + 1);
+  return entry.substr(entry.find_last_of("(. ") + 1);
 }
 
 void refuse(const place& at, const json& value, const char* expected) {
@@ -72,6 +76,11 @@ void read_value(const json& from, const place& at, std::uint64_t& to) {
   to = from.get<std::uint64_t>();
 }
 
+void read_value(const json& from, const place& at, std::uint32_t& to) {
+  if (!from.is_number_integer() || from < 0 || from > UINT32_MAX) refuse(at, from, "small count");
+  to = from.get<std::uint32_t>();
+}
+
 void read_value(const json& from, const place& at, double& to) {
   if (!from.is_number()) refuse(at, from, "number");
   to = from.get<double>();
@@ -107,6 +116,20 @@ void read_value(const json& from, const place& /*at*/, json& to) {
 
 json encode(double value, const field_format& format) {
   return format.is_whole ? json(std::llround(value)) : json(value);
+}
+
+void read_field(const json& from, const place& at, const field_format& format,
+                std::chrono::nanoseconds& to) {
+  constexpr double most_ms = 1e12;  // fits into 64 bits as nanoseconds
+  double value = 0;
+  read_field(from, at, format, value);
+  const double ms = format.is_in_seconds ? 1000 * value : value;
+  to = std::chrono::milliseconds{std::llround(std::clamp(ms, 0.0, most_ms))};
+}
+
+json encode(std::chrono::nanoseconds value, const field_format& format) {
+  const std::int64_t ms = value / std::chrono::milliseconds{1};
+  return format.is_in_seconds ? json(static_cast<double>(ms) / 1000) : json(ms);
 }
 
 json encode(const time_value& value, const field_format& /*format*/) {

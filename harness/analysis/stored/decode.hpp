@@ -4,6 +4,8 @@
 // earlier and later minor versions of a format can be read. A value of the wrong type is an error.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -65,12 +67,26 @@ void for_each_field(Struct& value, Visit visit) {
 void read_value(const json& from, const place& at, bool& to);
 void read_value(const json& from, const place& at, int& to);
 void read_value(const json& from, const place& at, std::int64_t& to);
+void read_value(const json& from, const place& at, std::uint32_t& to);
 void read_value(const json& from, const place& at, std::uint64_t& to);
 void read_value(const json& from, const place& at, double& to);
 void read_value(const json& from, const place& at, std::string& to);
 void read_value(const json& from, const place& at, time_value& to);
 void read_value(const json& from, const place& at, message& to);
 void read_value(const json& from, const place& at, json& to);
+
+template <class T>
+concept named_enum = requires(T value) { enum_names(value); };
+
+template <named_enum Enum>
+void read_value(const json& from, const place& at, Enum& to) {
+  std::string name;
+  read_value(from, at, name);
+  const auto names = enum_names(to);
+  const auto* const found = std::ranges::find(names, name);
+  if (found == names.end()) refuse(at, from, "known name");
+  to = static_cast<Enum>(found - names.begin());
+}
 
 template <class T>
 void read_member(const json& from, const place& at, T& to) {
@@ -112,12 +128,21 @@ void read_value(const json& from, const place& at, std::map<std::string, T>& to)
 // Null if `object` has no such key.
 const json& member_of(const json& object, std::string_view name);
 
+template <class T>
+void read_field(const json& from, const place& at, const field_format& format, T& to) {
+  if (format.is_required && from.is_null()) refuse(at, from, "valid value");
+  read_member(from, at, to);
+}
+
+void read_field(const json& from, const place& at, const field_format& format,
+                std::chrono::nanoseconds& to);
+
 template <class Struct>
   requires(!Struct::field_names.empty())
 void read_value(const json& from, const place& at, Struct& to) {
   if (!from.is_object()) refuse(at, from, "JSON object");
-  for_each_formatted_field(to, [&](std::string_view name, auto& member, const field_format&) {
-    read_member(member_of(from, name), {&at, name}, member);
+  for_each_formatted_field(to, [&](std::string_view name, auto& member, const field_format& own) {
+    read_field(member_of(from, name), {&at, name}, own, member);
   });
 }
 
@@ -138,6 +163,7 @@ T decode_usable(const json& from) {
 }
 
 json encode(double value, const field_format& format = {});
+json encode(std::chrono::nanoseconds value, const field_format& format = {});
 json encode(const time_value& value, const field_format& format = {});
 json encode(const message& value, const field_format& format = {});
 
@@ -175,6 +201,8 @@ json encode(const T& value, const field_format& format) {
       if (is_saved(name, format)) write_member(object, name, member, own);
     });
     return object;
+  } else if constexpr (named_enum<T>) {
+    return enum_names(value).at(std::to_underlying(value));
   } else if constexpr (is_instance_of<T, std::optional>) {
     return value ? encode(*value, format) : json();
   } else if constexpr (keyed_by_text<T>) {

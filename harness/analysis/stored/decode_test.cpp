@@ -78,6 +78,30 @@ TEST(encode, follows_the_format_of_each_field) {
   EXPECT_EQ(encode(decode<formats>(json::parse(full))).dump(), full);
 }
 
+enum class shade : std::uint8_t { light, dark };
+
+constexpr std::array<std::string_view, 2> enum_names(shade /*unused*/) {
+  return {"LIGHT", "DARK"};
+}
+
+struct renamed_fields {
+  shade is = shade::light;
+  point corner;
+  std::chrono::nanoseconds at{}, took{};
+  std::uint32_t tries = 0;
+  LOCKMARK_FIELDS(saved_as("shade", required(is)), corner.y, at, as_seconds(took), tries)
+};
+
+TEST(decode, reads_renamed_members_enums_and_durations) {
+  const std::string saved = R"({"shade":"DARK","y":3,"at":40,"took":2.5,"tries":7})";
+  const auto read = decode<renamed_fields>(json::parse(saved));
+  EXPECT_EQ(read.is, shade::dark);
+  EXPECT_EQ(read.took, std::chrono::milliseconds{2500});
+  EXPECT_EQ(encode(read).dump(), saved);
+  for (const char* damaged : {"{}", R"({"shade":"GRAY"})", R"({"shade":"DARK","tries":-1})"})
+    EXPECT_THROW(decode<renamed_fields>(json::parse(damaged)), json::type_error) << damaged;
+}
+
 // A misspelled member would never be read.
 template <class T>
 void expect_names_in(const std::string& schema, const T& value) {
