@@ -8,8 +8,8 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/job/connections.hpp"
 #include "harness/job/job_file.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/operations.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/values/call.hpp"
@@ -129,6 +129,7 @@ void find_timeline_misfits(const job& j, std::vector<misfit>& all) {
     all.push_back({"trace.to", "must be later than trace.from"});
 }
 
+// The keys that follow_burst and follow_timeline change must declare it: see key_replacement.
 // A burst is measured from its first request to the end of its last, and none is dropped.
 void follow_burst(job& j) {
   if (j.loop != loop_kind::poisson || !j.rate) j.loop = loop_kind::open;
@@ -231,18 +232,12 @@ std::string place_of(const places& where, const std::string& key, const std::str
   return is_beside ? beside->second : fmt::format("{}: ", file);
 }
 
-// Built once: every key of every job is looked up in it.
-const option_table<job>& the_options() {
-  static const option_table<job> all = job_options();
-  return all;
-}
-
 // Anchors may be defined under x-NAME (as in Compose files), under .NAME (as in GitLab CI), or in
 // any mapping that is not a job key and is used elsewhere.
 bool is_job_template(std::string_view key, bool reused) {
   if (key.starts_with("x-") || key.starts_with('.')) return true;
   const auto top_level = [](std::string_view name) { return name.substr(0, name.find('.')); };
-  return reused && std::ranges::none_of(the_options(), [&](const option<job>& row) {
+  return reused && std::ranges::none_of(job_keys(), [&](const job_key& row) {
            return top_level(row.name) == top_level(key);
          });
 }
@@ -281,203 +276,13 @@ std::string apply_assignment(job& target, std::string_view assignment) {
   }
   const setting given{std::string{assignment.substr(0, equals)},
                       std::string{assignment.substr(equals + 1)}, setting::form::text, 0};
-  if (const auto wrong = apply(the_options(), target, with_explicit_hot_keys(given, false))) {
+  if (const auto wrong = apply(job_keys(), target, with_explicit_hot_keys(given, false))) {
     throw config_error(fmt::format("--set {}: {}", given.key, wrong->sentence));
   }
   return given.key;
 }
 
-// Every run has a cooldown. The key is still read, so that existing jobs load.
-option<job> cooldown_key() {
-  return {.name = "cooldown",
-          .fallback = "true",
-          .allowed = std::string{text_form<bool>::what},
-          .help = "has no effect; the load always continues until the measured attempts have ended",
-          .read = [](job&, std::string_view, std::string_view text) -> std::optional<problem> {
-            if (const auto value = parse_bool(text); !value) return value.error();
-            return std::nullopt;
-          },
-          .write = [](const job&) { return std::vector<std::pair<std::string, std::string>>{}; }};
-}
-
-// clang-format off
-option_table<job> load_keys() {
-  return {
-    declare("lock", &job::lock, "",
-            "lock to test, written as backend/algorithm; if omitted, the target's default lock is "
-            "used"),
-    declare("workload", &job::workload, "auto",
-            "how clients use the lock; auto selects commit for optimistic locks, transaction for "
-            "several keys or work, and otherwise mutex"),
-    declare_group("options", &job::options,
-                  "options specific to the selected lock, as shown by lockmark list"),
-    declare("load.loop", &job::loop, "closed",
-            "when attempts start: after the previous attempt ends (closed), at a constant rate "
-            "(open), at random intervals (poisson), or in randomly arriving sessions "
-            "(partly_open)"),
-    declare("load.instances", &job::instances, "1", {1, 100'000},
-            "number of simulated application processes"),
-    declare("load.clients", &job::clients, "1", {1, max_clients},
-            "number of clients (simulated application threads) per instance; if you do not set "
-            "it, an open loop gets as many as its rate needs"),
-    declare("load.threads", &job::threads, "0", {0, 1'024},
-            "number of load generator threads; 0 means one per core"),
-    declare("load.rate", &job::rate, "none",
-            "total arrival rate of attempts, or of sessions in a partly_open loop"),
-    declare("load.burst", &job::burst, "0", {0, 1'000'000},
-            "number of attempts that arrive at once, or at load.rate if that is set; a burst "
-            "replaces the warm-up and the stop conditions, and is measured until its last attempt "
-            "ends"),
-    declare("load.cycles", &job::cycles, "0", {0, 1'000'000},
-            "number of attempts per session in a partly_open loop"),
-    declare("load.think", &job::think, "0s",
-            "time that a client pauses between attempts in a closed or partly_open loop"),
-    declare("load.backlog", &job::backlog, "10000", {0, 100'000'000},
-            "maximum number of scheduled attempts that can queue for an idle client; further "
-            "attempts are dropped and counted"),
-    declare_group("load.stages", &job::stages,
-              "list of stages such as {duration: 30s, target: 500/s}; each ramps the rate from "
-              "the previous rate (initially load.rate, or 0) to its target, or in a closed loop "
-                  "the number of clients, and together they replace the stop conditions"),
-      declare("connections", &job::connections, "auto",
-              "how the clients of an instance connect: one connection each (per_client), through "
-              "a pool, or pipelined over one connection (shared); auto is shared for ZooKeeper "
-              "and etcd, and per_client otherwise"),
-      declare("participants", &job::participants, "0", {0, 1'000},
-            "number of child processes that run the instances, so that faults can kill or pause "
-            "them; 0 runs all instances in the main process"),
-      declare("trace.file", &job::trace_file, "",
-              "file with the requests to replay, in CSV, in JSON or from Redis MONITOR; it "
-              "replaces load.loop, load.rate and keys"),
-      declare("trace.columns", &job::trace_columns, "",
-              "which columns of the trace have the time, the key and the hold time, such as "
-              "time=ts,key=order_id,hold=elapsed:ms; if omitted, their names decide"),
-      declare("trace.speed", &job::trace_speed, "1", {0.001, 1'000'000.0},
-              "how many times faster than recorded the requests arrive; hold times do not change"),
-      declare("trace.from", &job::trace_from, "0s", {0s, longest_duration},
-              "start of the part of the trace to replay, measured from its first request"),
-      declare("trace.to", &job::trace_to, "0s", {0s, longest_duration},
-              "end of the part of the trace to replay; 0s means the end of the trace"),
-  };
-}
-
-option_table<job> workload_keys() {
-  return {
-    declare("prefix", &job::prefix, "",
-            "prefix for the name of every key, node, channel and table that the run creates, such "
-            "as app:"),
-    declare("keys", &job::keys, "one",
-            "how each attempt chooses its key: a single shared key (one), a separate key per "
-            "client (own), a new key every time (unique), or a random key from a distribution"),
-    declare("keys_per_attempt", &job::keys_per_attempt, "1", {1, max_keys_per_attempt},
-            "number of different keys that an attempt acquires, one after the other, and then "
-            "holds together"),
-    declare("key_order", &job::key_order, "sorted",
-            "order in which an attempt acquires its keys; random orders can deadlock"),
-    declare("hold", &job::hold, "0s", "time that a client holds the lock before releasing it"),
-    declare("work", &job::work, "none",
-            "whether a holder runs a query on a second connection, borrowed from the lock's pool "
-            "(same_pool) or from another of the same size (other_pool)"),
-    declare_group("operations", &job::operations,
-                  "named kinds of attempt, such as {checkout: {weight: 9, hold: 5ms}}; each needs "
-                  "a weight, and can set keys, key_set, keys_per_attempt, key_order, hold and "
-                  "wait; a job can have up to 16"),
-    declare("holder", &job::holder, "careless",
-            "whether a holder stops working (careful) or continues (careless) once its lease may "
-            "have expired or its session is lost"),
-    declare("wait", &job::wait, "1s", {1ns, 24h},
-            "maximum time that a client waits to acquire the lock"),
-    declare("lease", &job::lease, "30s", {1ms, 24h},
-            "time after which the server expires a lock that has not been renewed"),
-    declare("renew", &job::renew, "false",
-            "whether a holder renews its lease each time a third of the lease has passed"),
-    declare("retry", &job::retry, "jittered(1ms, 20ms)",
-            "how long a client pauses before it retries a busy lock; applies only to locks that "
-            "poll"),
-    declare("max_retries", &job::max_retries, "none",
-            "maximum number of retries after a busy lock or a conflict; with none, only the wait "
-            "timeout ends them"),
-    declare("reentrancy", &job::reentrancy, "1", {1, 100},
-            "number of nested acquisitions by each holder; values above 1 need a reentrant lock"),
-    declare("read_share", &job::read_share, "0", {0.0, 1.0},
-            "fraction of attempts that take the read lock of a read-write lock"),
-    declare("rtt", &job::rtt, "0s", {0s, 10s},
-            "delay that a local proxy adds to each round trip between clients and servers"),
-    declare("rtt_jitter", &job::rtt_jitter, "0s", {0s, 10s},
-            "maximum random delay added to each round trip on top of rtt"),
-    declare("session_timeout", &job::session_timeout, "10s", {1ms, 24h},
-            "time without contact after which ZooKeeper or etcd expires a client's session"),
-    declare("guard", &job::guard, "none",
-            "simulated resource that the lock protects; with register, each holder reads a shared "
-            "value and later writes it, which reveals lost updates"),
-  };
-}
-
-option_table<job> resource_keys() {
-  return {
-    declare("resource.write", &job::write, "none",
-            "whether each holder reads a database row, holds, updates the row and commits: before "
-            "the release (locked), after it (early_release), or with a row that rejects stale "
-            "fencing tokens (fenced)"),
-    declare("resource.target", &job::resource_target, "",
-            "SQL database that has the rows; if omitted, the lock's own database, or a local one "
-            "for a lock on local servers"),
-    declare("resource.isolation", &job::row_isolation, "server",
-            "isolation level of the transactions on the rows; server keeps the level that is set "
-            "for the server, database or user"),
-    declare("resource.stock", &job::stock, "0", {0, 1'000'000'000'000},
-            "number of items in each row, of which every commit sells one; a finite stock replaces "
-            "the warm-up, and 0 means unlimited"),
-    declare("resource.control", &job::is_control, "false",
-            "whether the run is a control, whose lost updates are expected and do not fail it"),
-  };
-}
-
-option_table<job> run_control_keys() {
-  return {
-    declare("probe", &job::probe, "true",
-            "whether two clients check before the load that the lock refuses a second holder and "
-            "is free after a release; turn it off for a lock with a minimum hold time"),
-    declare("warmup", &job::warmup, "1s", {0s, 24h},
-            "how long the load runs at least before the measurement starts"),
-    cooldown_key(),
-    declare("stop.samples", &job::stop_samples, "0", {0, 1'000'000'000'000},
-            "minimum number of attempts to measure; 0 means no minimum"),
-    declare("stop.owner_changes", &job::stop_owner_changes, "0", {0, 1'000'000'000'000},
-            "minimum number of times a key must pass from one client to another before the "
-            "measurement ends; 0 means no minimum"),
-    declare("stop.duration", &job::stop_duration, "0s", {0s, longest_duration},
-            "minimum length of the measurement; 0s means no minimum"),
-    declare("stop.at_most", &job::stop_at_most, "10m", {1ms, longest_duration},
-            "maximum length of the measurement, even if the other stop conditions have not been "
-            "met"),
-    declare("command_timeout", &job::command_timeout, "1s", {1ms, 24h},
-            "how long to wait for an overdue server reply before recording the attempt as in "
-            "doubt (outcome unknown)"),
-    declare("give_up_after", &job::give_up_after, "5s", {1ms, 24h},
-            "end the run if no attempt has reached a server for this long; a client's login may "
-            "take as long, but at least 5 s"),
-    declare("floor", &job::floor, "500ms", {0s, 1h},
-            "how long lockmark measures its own overhead with an in-memory lock before the run; "
-            "0s skips this step"),
-    declare("seed", &job::seed, "1", {0, UINT64_MAX},
-            "random seed; the same seed produces the same arrival times, keys and hold times"),
-    declare_group("faults", &job::faults,
-                  "list of faults to inject during the run, such as {do: pause, who: holder, at: "
-                  "2s, for: 5s}"),
-  };
-}
-// clang-format on
-
 }  // namespace
-
-option_table<job> job_options() {
-  option_table<job> all = load_keys();
-  for (option<job>& row : workload_keys()) all.push_back(std::move(row));
-  for (option<job>& row : resource_keys()) all.push_back(std::move(row));
-  for (option<job>& row : run_control_keys()) all.push_back(std::move(row));
-  return all;
-}
 
 bool job::is_standby() const {
   if (arrives_by_rate() || has_timeline() || !operations.empty()) return false;
@@ -499,7 +304,7 @@ double job::active_clients() const {
 job default_job() {
   static const job made = [] {
     job result;
-    apply_defaults(the_options(), result);
+    apply_defaults(job_keys(), result);
     return result;
   }();
   return made;
@@ -519,7 +324,7 @@ job_file::job_file(const std::string& yaml, std::string name) : name_(std::move(
   for (const setting& written : all) {
     const setting given = with_explicit_hot_keys(written, is_saved);
     const std::string place = fmt::format("{}:{}: ", name_, given.line);
-    if (const auto wrong = apply(the_options(), draft_, given)) {
+    if (const auto wrong = apply(job_keys(), draft_, given)) {
       errors_.push_back(fmt::format("{}{}: {}", place, given.key, wrong->sentence));
     } else if (given.kind == setting::form::text) {
       settings_.push_back(given);
@@ -585,7 +390,8 @@ job job_file::resolve(const std::vector<std::string>& assignments) const {
     errors.push_back(
         fmt::format("{}{}: {}", place_of(where, wrong.key, name_), wrong.key, wrong.sentence));
   }
-  for (const char* key : {"keys", "keys_per_attempt", "key_order", "hold", "wait"}) {
+  for (const job_key& row : job_keys()) {
+    const std::string& key = row.name;
     if (!errors.empty() || !is_assigned(key) || !all_operations_set(result, key)) continue;
     errors.push_back(
         fmt::format("{0}: has no effect, because every operation sets its own; use --set "
@@ -627,12 +433,10 @@ void check_job(const job& checked) {
 }
 
 std::string print_job(const job& printed) {
-  auto settings = write_all(the_options(), printed);
-  // Releases that predate these keys can still read a job that does not use them.
-  for (const char* key : {"prefix", "connections", "probe", "trace.columns", "load.burst",
-                          "keys_per_attempt", "key_order", "work", "max_retries"}) {
-    const auto row = std::ranges::find(the_options(), key, &option<job>::name);
-    std::erase(settings, std::pair(row->name, row->fallback));
+  auto settings = write_all(job_keys(), printed);
+  for (const job_key& key : job_keys()) {
+    if (key.saving == key_saving::saved_if_changed)
+      std::erase(settings, std::pair(key.name, key.fallback));
   }
   std::erase_if(settings, [&](const auto& s) {
     return (printed.trace_file.empty() && s.first.starts_with("trace.")) ||
@@ -642,7 +446,7 @@ std::string print_job(const job& printed) {
 }
 
 std::string help_text() {
-  return help_for(the_options());
+  return help_for(job_keys());
 }
 
 }  // namespace lockmark::config

@@ -91,8 +91,8 @@ struct text_form<isolation_level> : text_names<isolation_level, isolation_level_
       "server, read_committed, repeatable_read or serializable";
 };
 
-// Meanings, units, defaults and bounds of the members are in job_options() (job.cpp). A job{} is
-// all zeros and not valid, so begin with default_job().
+// Meanings, units, defaults and bounds of the members are in job_keys.cpp. A job{} is all zeros and
+// not valid, so begin with default_job().
 struct job {
   std::string lock;  // "backend/algorithm"; empty: not chosen yet
   std::string workload;
@@ -186,9 +186,6 @@ struct job {
 };
 
 stage_list stages_of(const job& staged);
-
-// The one table of options, in the order in which they are printed and explained.
-option_table<job> job_options();
 
 // All options at their defaults. Not yet a job that can run: it has no end (stop.*).
 job default_job();

@@ -7,6 +7,8 @@
 #include <set>
 #include <sstream>
 
+#include "harness/job/job_keys.hpp"
+
 namespace lockmark::config {
 namespace {
 
@@ -279,7 +281,7 @@ TEST(job, is_printed_in_groups) {
 TEST(job, help_explains_every_option) {
   const std::string help = "\n" + help_text();
   std::set<std::string> names;
-  for (const auto& row : job_options()) {
+  for (const auto& row : job_keys()) {
     EXPECT_TRUE(names.insert(row.name).second) << row.name;
     EXPECT_NE(help.find("\n  " + row.name), std::string::npos) << row.name;
     EXPECT_FALSE(row.help.empty()) << row.name;

@@ -7,15 +7,14 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/job/operation_name.hpp"
 #include "harness/job/values/load_limits.hpp"
 
 namespace lockmark::config {
 namespace {
 
-const option_table<operation>& operation_keys() {
+const std::vector<option<operation>>& operation_keys() {
   using namespace std::chrono_literals;
-  static const option_table<operation> all{
+  static const std::vector<option<operation>> all{
       declare("weight", &operation::weight, "", ""),
       declare("keys", &operation::keys, "", ""),
       declare("key_set", &operation::key_set, "", ""),

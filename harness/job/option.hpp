@@ -137,9 +137,6 @@ struct option {
   std::function<std::vector<std::pair<std::string, std::string>>(const S&)> write;
 };
 
-template <class S>
-using option_table = std::vector<option<S>>;
-
 template <class S, class T>
 option<S> declare(std::string name, T S::*member, std::string fallback, std::string help) {
   const auto read = [member](S& target, std::string_view,
@@ -203,24 +200,26 @@ problem wrong_form(std::string_view allowed, setting::form kind);
 // group is fine), or it is unknown; then the problem names the nearest known key.
 std::optional<problem> no_such_key(const setting& given, const std::vector<std::string>& known);
 
+// In the functions below, a Row is an option<S> or is derived from one.
+
 // Applies one setting through the row that handles its key.
-template <class S>
-std::optional<problem> apply(const option_table<S>& table, S& target, const setting& given) {
-  for (const option<S>& row : table) {
+template <class Row, class S>
+std::optional<problem> apply(const std::vector<Row>& table, S& target, const setting& given) {
+  for (const Row& row : table) {
     if (!names_key(row.name, given.key)) continue;
     if (given.kind != setting::form::text) return wrong_form(row.allowed, given.kind);
     return row.read(target, given.key, given.text);
   }
   std::vector<std::string> known;
-  for (const option<S>& row : table) known.push_back(row.name);
+  for (const Row& row : table) known.push_back(row.name);
   return no_such_key(given, known);
 }
 
 // Sets every option to its default. Throws std::logic_error if a row refuses its own default, which
 // is a mistake in the table.
-template <class S>
-void apply_defaults(const option_table<S>& table, S& target) {
-  for (const option<S>& row : table) {
+template <class Row, class S>
+void apply_defaults(const std::vector<Row>& table, S& target) {
+  for (const Row& row : table) {
     if (row.fallback.empty() && row.name.ends_with(".*")) continue;
     const auto wrong = row.read(target, row.name, row.fallback);
     if (wrong) throw std::logic_error(fmt::format("default of {}: {}", row.name, wrong->sentence));
@@ -228,21 +227,19 @@ void apply_defaults(const option_table<S>& table, S& target) {
 }
 
 // All settings in the order of the table.
-template <class S>
-std::vector<std::pair<std::string, std::string>> write_all(const option_table<S>& table,
+template <class Row, class S>
+std::vector<std::pair<std::string, std::string>> write_all(const std::vector<Row>& table,
                                                            const S& source) {
   std::vector<std::pair<std::string, std::string>> all;
-  for (const option<S>& row : table) {
-    for (auto& written : row.write(source)) all.push_back(std::move(written));
-  }
+  for (const Row& row : table) all.append_range(row.write(source));
   return all;
 }
 
 // Three lines per option: name and default, meaning, allowed values.
-template <class S>
-std::string help_for(const option_table<S>& table) {
+template <class Row>
+std::string help_for(const std::vector<Row>& table) {
   std::string text;
-  for (const option<S>& row : table) {
+  for (const Row& row : table) {
     const std::string fallback = row.fallback.empty() ? "" : " = " + row.fallback;
     text += fmt::format("  {}{}\n      {}\n      value: {}\n", row.name, fallback, row.help,
                         row.allowed);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
 
 #include "harness/base/files.hpp"
@@ -12,6 +11,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/base/words.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/option_secrets.hpp"
 #include "harness/job/target/scheme.hpp"
 #include "harness/job/target/target.hpp"
@@ -150,6 +150,21 @@ std::string redacted_columns(std::string_view columns) {
   return shown;
 }
 
+// The value of a job key with this content, as it may be stored.
+std::string redacted_text(key_content content, std::string_view key, std::string_view text) {
+  switch (content) {
+    case key_content::ordinary:
+    case key_content::trace_path: break;
+    case key_content::target_url: return redacted_target(text);
+    case key_content::column_mapping: return redacted_columns(text);
+    case key_content::fault_commands:
+      if (names_a_command(key)) return shown_command(text);
+      break;
+    case key_content::lock_options: return redacted_option(key.substr(key.find('.') + 1), text);
+  }
+  return std::string(text);
+}
+
 // `word` follows `option` on a command line, or is its value after an equals sign.
 std::string redacted_value_of(std::string_view option, std::string_view word) {
   if (option == "--launch") return shown_command(word);
@@ -172,39 +187,43 @@ std::vector<std::string> secrets_in_option(std::string_view name, const std::str
 }
 
 job redacted(job whole) {
-  whole.resource_target = redacted_target(whole.resource_target);
-  whole.trace_columns = redacted_columns(whole.trace_columns);
-  for (auto& [key, text] : whole.faults) {
-    if (names_a_command(key)) text = shown_command(text);
+  for (const job_key& row : job_keys()) {
+    if (row.content == key_content::ordinary) continue;
+    for (const auto& [key, text] : row.write(whole))
+      row.read(whole, key, redacted_text(row.content, key, text));
   }
-  for (auto& [name, value] : whole.options) value = redacted_option(name, value);
   return whole;
 }
 
 std::vector<std::string> hidden_keys(const job& read) {
   std::vector<std::string> keys;
-  if (read.resource_target.contains(hidden)) keys.emplace_back("resource.target");
-  if (read.trace_columns.contains(hidden)) keys.emplace_back("trace.columns");
-  for (const auto& [key, text] : read.faults) {
-    if (names_a_command(key) && is_hidden(text)) keys.push_back("faults." + key);
-  }
-  for (const auto& [name, value] : read.options) {
-    if (is_hidden(value) || (name == "server" && value.contains(hidden))) {
-      keys.push_back("options." + name);
+  for (const key_content content : {key_content::target_url, key_content::column_mapping,
+                                    key_content::fault_commands, key_content::lock_options}) {
+    for (const auto& [key, text] : settings_with(content, read)) {
+      if (content == key_content::fault_commands && !names_a_command(key)) continue;
+      const bool has_parts = content == key_content::column_mapping || names_a_target(key);
+      if (is_hidden(text) || (has_parts && text.contains(hidden))) keys.push_back(key);
     }
   }
   return keys;
+}
+
+bool names_a_target(std::string_view key) {
+  const job_key* const row = find_job_key(key);
+  return key == "options.server" || (row != nullptr && row->content == key_content::target_url);
 }
 
 std::string redacted_setting(std::string_view setting) {
   std::string_view key = setting;
   const std::optional<std::string_view> value = cut_at(key, '=');
   if (!value) return redacted_argument(setting);
-  if (key == "trace.columns") return fmt::format("{}={}", key, redacted_columns(*value));
-  if (key == "resource.target") return fmt::format("{}={}", key, redacted_target(*value));
-  const bool is_option = key.find_first_of(": @\t\n") == key.npos && take_prefix(key, "options.");
-  return is_option ? fmt::format("options.{}={}", key, redacted_option(key, *value))
-                   : redacted_argument(setting);
+  // A setting may be mistyped, so keys that need no special rule are judged like any argument.
+  const job_key* const row = key.find_first_of(": @\t\n") == key.npos ? find_job_key(key) : nullptr;
+  const key_content content = row != nullptr ? row->content : key_content::ordinary;
+  if (content == key_content::target_url || content == key_content::column_mapping ||
+      content == key_content::lock_options)
+    return fmt::format("{}={}", key, redacted_text(content, key, *value));
+  return redacted_argument(setting);
 }
 
 std::string redacted_target(std::string_view text) {

@@ -20,6 +20,9 @@ job redacted(job whole);
 // The keys that lost their value when the job was stored, such as "faults.1.command".
 std::vector<std::string> hidden_keys(const job& read);
 
+// Whether the value of this job key is a target URL.
+bool names_a_target(std::string_view key);
+
 // One KEY=VALUE of --set, by the rules of `redacted`.
 std::string redacted_setting(std::string_view setting);
 

@@ -9,8 +9,8 @@
 #include <set>
 #include <sstream>
 
-#include "harness/job/operation_name.hpp"
-#include "harness/job/pasted_yaml.hpp"
+#include "harness/base/strings.hpp"
+
 
 namespace lockmark::config {
 namespace {
@@ -70,6 +70,32 @@ void scan_one_document(const std::string& yaml, const std::string& file, documen
   if (parser.HandleNextDocument(marks) && parser.HandleNextDocument(marks)) {
     fail(file, marks.last_line(), "expected a single YAML document, but more content follows it");
   }
+}
+
+// yaml-cpp does not end a line at a lone CR, so a first comment would hide the whole file.
+std::string with_line_feeds(std::string yaml) {
+  if (yaml.contains('\0')) return yaml;  // UTF-16 or UTF-32, which yaml-cpp decodes
+  for (std::size_t at = yaml.find('\r'); at != yaml.npos; at = yaml.find('\r', at + 1)) {
+    if (yaml[at + 1] != '\n') yaml[at] = '\n';
+  }
+  return yaml;
+}
+
+// The parser's messages do not name the usual causes, so look for them up to its line.
+[[noreturn]] void fail_syntax(std::string_view yaml, const std::string& file, int error_line,
+                              std::string_view sentence) {
+  int number = 0;
+  for (const std::string_view line : split(yaml, '\n')) {
+    if (++number > error_line) break;
+    const std::size_t content = line.find_first_not_of(" \t\r");
+    if (content == line.npos || line[content] == '#') continue;
+    if (line.find('\t') < content)
+      fail(file, number, "is not valid YAML (indent with spaces, not tabs)");
+    if (line.starts_with("```")) fail(file, number, "is not valid YAML (remove the code fence)");
+    if (line.contains(":\u00a0") || line.substr(content).starts_with("\u00a0"))
+      fail(file, number, "is not valid YAML (replace the no-break space with a plain one)");
+  }
+  fail(file, error_line, sentence);
 }
 
 // The name of an operation has a stricter rule than other keys, so errors state that one.
@@ -239,6 +265,22 @@ std::string group_of(const std::string& key) {
 
 }  // namespace
 
+std::optional<problem> operation_name_problem(std::string_view name) {
+  constexpr std::size_t longest = 32;
+  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
+  const auto is_allowed = [&](char c) {
+    return is_letter(c) || (c >= '0' && c <= '9') || c == '_' || c == '-';
+  };
+  if (!name.empty() && name.size() <= longest && is_letter(name.front()) &&
+      std::ranges::all_of(name, is_allowed)) {
+    return std::nullopt;
+  }
+  return expected(fmt::format("an operation name of at most {} ASCII letters, digits, '_' and '-' "
+                              "that starts with a letter",
+                              longest),
+                  name);
+}
+
 std::optional<problem> key_problem(std::string_view key) {
   const bool fits = !key.empty() && std::all_of(key.begin(), key.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
@@ -251,7 +293,7 @@ std::optional<problem> key_problem(std::string_view key) {
 
 std::vector<setting> read_settings(const std::string& yaml, const std::string& file,
                                    const key_rules& rules) {
-  const std::string text = repair_pasted_yaml(yaml);
+  const std::string text = with_line_feeds(yaml);
   document_marks marks;
   flattener flat{file, rules, marks};
   try {
@@ -259,15 +301,11 @@ std::vector<setting> read_settings(const std::string& yaml, const std::string& f
     const YAML::Node document = YAML::Load(text);
     if (document.IsNull()) return {};
     if (!document.IsMap()) {
-      fail(file, line_of(document.Mark()), "expected lines of the form KEY: VALUE");
+      fail_syntax(text, file, line_of(document.Mark()), "expected lines of the form KEY: VALUE");
     }
     flat.add_group(document, "", 1);
   } catch (const YAML::Exception& error) {
-    const auto tab = first_tab_indented_line(text);
-    if (tab && *tab <= line_of(error.mark)) {
-      fail(file, *tab, "is not valid YAML (indent with spaces, not tabs)");
-    }
-    fail(file, line_of(error.mark), fmt::format("is not valid YAML ({})", error.msg));
+    fail_syntax(text, file, line_of(error.mark), fmt::format("is not valid YAML ({})", error.msg));
   }
   return flat.take();
 }

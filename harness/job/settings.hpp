@@ -36,6 +36,10 @@ struct setting {
 // Nothing if it is valid.
 std::optional<problem> key_problem(std::string_view key);
 
+// The same for the name of an operation. The name is part of job keys and limits, such as
+// "checkout.p99<5ms", so it cannot contain a dot.
+std::optional<problem> operation_name_problem(std::string_view name);
+
 // How one kind of file treats its keys.
 struct key_rules {
   std::optional<problem> (*check)(std::string_view key) = key_problem;

@@ -22,19 +22,27 @@ std::string draft_error(const std::string& yaml) {
   return "no error";
 }
 
-TEST(pasted_yaml, reads_like_the_original) {
+TEST(yaml_text, reads_like_the_original) {
   const job original = draft_job("load:\n  loop: open\nkeys: zipf(10, 0.5)\n", "j.yaml");
   for (const char* yaml : {
            "# comment\rload:\r  loop: open\rkeys: zipf(10, 0.5)\r",
-           "```yaml\r\nload:\r\n  loop: open\r\nkeys: zipf(10, 0.5)\r\n```\r\n",
-           "load:\n\u00a0 loop:\u00a0open\nkeys: zipf(10,\u00a00.5)",
+           "load:\r\n  loop: open\r\nkeys: zipf(10,\u00a00.5)",
            "\ufeffload:\n  loop: OPEN\nkeys: Zipf(10, 0.5)\n",
        }) {
     EXPECT_EQ(draft_job(yaml, "j.yaml"), original) << yaml;
   }
   EXPECT_EQ(draft_job("options.a: 'b:\u00a0c'", "j.yaml").options.at("a"), "b:\u00a0c");
+}
+
+TEST(yaml_text, errors_name_the_damage_from_pasting) {
   EXPECT_EQ(draft_error("load:\n\tloop: open\n"),
             "j.yaml:2: is not valid YAML (indent with spaces, not tabs)");
+  EXPECT_EQ(draft_error("```yaml\r\nload:\r\n  loop: open\r\n```\r\n"),
+            "j.yaml:1: is not valid YAML (remove the code fence)");
+  for (const char* yaml : {"hold:\u00a01ms", "hold:\u00a01ms\nwait: 1s\n"}) {
+    EXPECT_THAT(draft_error(yaml), HasSubstr("j.yaml:1: is not valid YAML (replace the no-break"));
+  }
+  EXPECT_THAT(draft_error("load:\n\u00a0 loop: open\n"), HasSubstr("j.yaml:2: "));
 }
 
 TEST(yaml_merge, expands_templates_in_groups_and_lists) {

@@ -21,6 +21,7 @@
 #include "program/options/typed_paths.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/jobs/short_options.hpp"
 #include "runner/next_step.hpp"
 #include "runner/saving/folder_origin.hpp"
 #include "runner/saving/latest_result.hpp"
@@ -71,7 +72,7 @@ std::string saved_target(const std::string& target) {
 std::string saved_setting(const std::string& setting) {
   const std::string shown = config::redacted_setting(setting);
   if (!shown.contains(hidden)) return setting;
-  const bool is_target = matches_any("options.server=* resource.target=*", setting);
+  const bool is_target = config::names_a_target(key_in(setting));
   return is_target && !shown.ends_with(hidden) ? without_secrets(setting) : shown;
 }
 

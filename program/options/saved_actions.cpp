@@ -13,6 +13,7 @@
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/job/job.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/settings.hpp"
 #include "harness/job/target/scheme.hpp"
 #include "harness/job/target/url.hpp"
@@ -124,15 +125,18 @@ class action_finder {
   }
 
   void check_job(const config::job& job) {
-    check_trace(job.trace_file);
-    if (!job.resource_target.empty()) check_target(job.resource_target);
+    using enum config::key_content;
+    for (const auto& [key, file] : config::settings_with(trace_path, job)) check_trace(file);
+    for (const auto& [key, url] : config::settings_with(target_url, job)) {
+      if (!url.empty()) check_target(url);
+    }
     for (const auto& [name, value] : job.options) {
       if (name == "command") add("run", value);
       if (name == "client") add("run the adapter", value);
       if (name == "config") add("load the client configuration", value);
       if (name == "server") check_target(value);
     }
-    for (const auto& [key, value] : job.faults) {
+    for (const auto& [key, value] : config::settings_with(fault_commands, job)) {
       if (key.ends_with(".command") || key.ends_with(".undo")) add("run", value);
     }
   }
@@ -147,8 +151,10 @@ class action_finder {
 
   // KEY=A,B,C. The other keys are harmless, and some of them are not job keys.
   void check_sweep(const std::string& sweep) {
-    if (!matches_any("options* faults* trace* resource*", sweep)) return;
     const std::string key = sweep.substr(0, sweep.find('=') + 1);
+    const config::job_key* const row = config::find_job_key(sweep.substr(0, sweep.find('=')));
+    const bool is_plain = row == nullptr || row->content == config::key_content::ordinary;
+    if (is_plain && !matches_any("options* faults* trace* resource*", sweep)) return;
     for (const std::string_view value : split(std::string_view(sweep).substr(key.size()), ',')) {
       check_setting(key + std::string(value));
     }

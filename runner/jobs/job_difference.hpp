@@ -9,8 +9,7 @@
 namespace lockmark::cli {
 
 // The first difference between the run's job and this one, "hold is 0s there and 1ms here"; empty
-// if they are the same job. Length and number of measurements, seed, lock and lock options may
-// differ.
+// if they are the same job. Keys that are declared with may_differ are ignored.
 std::string other_job(const report::recorded_run& run, const config::job& job);
 
 }  // namespace lockmark::cli

@@ -3,12 +3,10 @@
 #include <fmt/core.h>
 
 #include <filesystem>
-#include <sstream>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/job/pasted_yaml.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -45,9 +43,8 @@ bool names_a_job(const std::string& word) {
 std::string idea_of(const std::string& yaml) {
   std::string_view content = yaml;
   take_prefix(content, "\xef\xbb\xbf");
-  std::istringstream lines(config::repair_pasted_yaml(std::string(content)));
   std::string text;
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string_view line : split(content, content.contains('\n') ? '\n' : '\r')) {
     if (text.empty() && (trimmed(line).empty() || trimmed(line) == "---")) continue;
     if (!line.starts_with("# ")) break;
     text += fmt::format("{}{}", text.empty() ? "" : " ", trimmed(line.substr(2)));

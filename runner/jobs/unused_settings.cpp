@@ -3,21 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/job/job_keys.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-constexpr std::array replaced_by_trace{
-    replaced_keys{"keys load.rate", "the trace has its own times and keys"},
-    replaced_keys{"stop.at_most", "a replay lasts as long as its trace, or for --duration"}};
+using config::key_replacement;
 
 struct explicit_setting {
   std::string value;
@@ -52,11 +50,12 @@ std::map<std::string, explicit_setting> explicit_settings(const job_template& so
 
 // Why resolving the job has changed the key. Empty if the command's defaults have.
 std::string_view reason_of_job(const config::job& job, std::string_view key) {
-  const bool is_timing = matches_any("stop.* load.loop load.think load.cycles", key);
-  if (job.burst > 0 && (is_timing || matches_any("warmup load.backlog", key)))
+  const config::job_key& declared = *config::find_job_key(key);
+  if (job.burst > 0 && declared.is_replaced(key_replacement::by_burst))
     return "load.burst sets the arrivals and the length of the run, and has no warm-up";
-  if (!job.trace_file.empty() && is_timing) return "the trace sets the arrivals and their number";
-  if (!job.stages.empty() && key.starts_with("stop."))
+  if (!job.trace_file.empty() && declared.is_replaced(key_replacement::by_trace))
+    return "the trace sets the arrivals and their number";
+  if (!job.stages.empty() && declared.is_replaced(key_replacement::by_stages))
     return "load.stages sets the length of the run";
   if (job.ramps_clients() && key == "load.clients") return "load.stages sets the number of clients";
   if (key == "load.think" && job.arrives_by_rate()) return "attempts arrive at a rate";
@@ -68,7 +67,7 @@ std::string_view reason_of_job(const config::job& job, std::string_view key) {
 }
 
 std::string printed_value(const config::job& job, const std::string& key) {
-  const auto all = config::write_all(config::job_options(), job);
+  const auto all = config::write_all(config::job_keys(), job);
   const auto found = std::ranges::find(all, key, &decltype(all)::value_type::first);
   return found == all.end() ? "" : found->second;
 }
@@ -100,16 +99,19 @@ std::vector<unused_setting> unused_settings(const job_template& source,
                                             std::span<const replaced_keys> replaced,
                                             std::string_view reason_of_command) {
   std::vector<replaced_keys> rules(replaced.begin(), replaced.end());
-  if (!job.trace_file.empty())
-    rules.insert(rules.end(), replaced_by_trace.begin(), replaced_by_trace.end());
+  if (!job.trace_file.empty()) {
+    rules.push_back({config::keys_replaced(key_replacement::by_trace_rows),
+                     "the trace has its own times and keys"});
+    rules.push_back({"stop.at_most", "a replay lasts as long as its trace, or for --duration"});
+  }
   std::vector<unused_setting> unused;
   for (const auto& [key, setting] : explicit_settings(source, given, partial)) {
     config::job wanted = job;
     config::apply_set(wanted, key + "=" + setting.value);
-    const auto rule = std::ranges::find_if(rules, [&, &key = key](const replaced_keys& r) {
-      return matches_any(r.keys, key) &&
-             (r.unless.empty() || !matches_any(r.unless, printed_value(wanted, key)));
-    });
+    auto rule = std::ranges::find_if(
+        rules, [&](const replaced_keys& r) { return matches_any(r.keys, key); });
+    if (rule != rules.end() && matches_any(rule->unless, printed_value(wanted, key)))
+      rule = rules.end();
     if (rule == rules.end() && wanted == job) {
       if (is_cut_off(given, job, key))
         unused.push_back({setting.source, "--duration sets the exact length"});

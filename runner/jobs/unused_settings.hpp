@@ -15,9 +15,10 @@
 
 namespace lockmark::cli {
 
-// Keys whose values are chosen after the job has been resolved.
+// Keys whose values are chosen after the job has been resolved. The first entry that names a
+// key applies.
 struct replaced_keys {
-  std::string_view keys;      // globs
+  std::string keys;           // globs
   std::string_view reason;    // follows "because"
   std::string_view unless{};  // globs of the values that stay
 };

@@ -8,6 +8,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/job/job.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/target/target.hpp"
 #include "runner/console/progress.hpp"
@@ -26,11 +27,10 @@ std::string shown_target(const std::string& target) {
 
 texts_by_name hidden_values_of(const config::job& job) {
   texts_by_name all;
-  const auto settings = config::write_all(config::job_options(), job);
+  const auto settings = config::write_all(config::job_keys(), job);
   const texts_by_name values(settings.begin(), settings.end());
   for (const std::string& key : config::hidden_keys(config::redacted(job))) {
-    const bool is_target = key == "resource.target" || key == "options.server";
-    if (!is_target) all[key] = values.at(key);
+    if (!config::names_a_target(key)) all[key] = values.at(key);
   }
   return all;
 }

@@ -1,11 +1,11 @@
 #include "studies/capacity/capacity_rows.hpp"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/target/target.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/traces.hpp"
@@ -20,16 +20,18 @@
 namespace lockmark::cli {
 namespace {
 
-constexpr std::string_view search_chooses_load =
-    "a capacity search chooses its own rates and lengths (see --want and --budget)";
-// The last entry applies only to a trace.
-constexpr std::array replaced_by_search{
-    replaced_keys{"load.rate load.stages.* stop.duration stop.at_most", search_chooses_load},
-    replaced_keys{"stop.samples stop.owner_changes load.cycles load.think", search_chooses_load,
-                  "0 0s"},
-    replaced_keys{"load.loop", search_chooses_load, "open poisson"},
-    replaced_keys{"floor", "a capacity search does not measure lockmark's own overhead", "0s"},
-    replaced_keys{"warmup", "a capacity search repeats a part of the trace without one", "0s"}};
+// Each key declares whether a search replaces it. The entries before the last one have the values
+// that a search keeps, and the more specific reasons.
+std::vector<replaced_keys> replaced_by_search(const config::job& job) {
+  constexpr std::string_view chooses_load =
+      "a capacity search chooses its own rates and lengths (see --want and --budget)";
+  return {{"stop.samples stop.owner_changes load.cycles load.think", chooses_load, "0 0s"},
+          {"load.loop", chooses_load, "open poisson"},
+          {"floor", "a capacity search does not measure lockmark's own overhead", "0s"},
+          {job.trace_file.empty() ? "" : "warmup",
+           "a capacity search repeats a part of the trace without one", "0s"},
+          {config::keys_replaced(config::key_replacement::by_search), chooses_load}};
+}
 
 struct lock_choice {
   std::string name;  // as the user wrote it; empty for the job's lock or the usual one
@@ -128,9 +130,7 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
   }
   warn_of_unused_locks(known, g, g.targets, tested);
   const config::job& first = rows.front().job.job;
-  const auto replaced = std::span(replaced_by_search)
-                            .first(replaced_by_search.size() - (first.trace_file.empty() ? 1 : 0));
-  report_unused(unused_settings(source, g, first, {}, replaced), g);
+  report_unused(unused_settings(source, g, first, {}, replaced_by_search(first)), g);
   return rows;
 }
 

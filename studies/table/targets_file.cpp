@@ -1,11 +1,9 @@
 #include "studies/table/targets_file.hpp"
 
-#include <algorithm>
-#include <nlohmann/json.hpp>
-
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/utf8.hpp"
 #include "harness/job/settings.hpp"
 #include "harness/job/values/quantity.hpp"
 
@@ -14,31 +12,15 @@ namespace {
 
 constexpr std::string_view example_target = "prod: redis://10.0.0.1:6379";
 
-// Names are stored in run.json, so the JSON library decides.
-bool is_valid_utf8(std::string_view text) {
-  try {
-    return !nlohmann::json(text).dump().empty();
-  } catch (const nlohmann::json::type_error&) {
-    return false;
-  }
-}
-
-// C0, DEL and C1, all of which terminals interpret. The text must be valid UTF-8.
-bool has_control_character(std::string_view text) {
-  unsigned char previous = 0;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f || (previous == 0xc2 && byte < 0xa0)) return true;
-    previous = byte;
-  }
-  return false;
-}
-
 std::optional<config::problem> target_name_problem(std::string_view name) {
-  if (!is_valid_utf8(name)) {
-    return config::problem{"the target name is not valid UTF-8; save the file as UTF-8"};
+  bool has_control_character = false;
+  for (std::string_view rest = name; !rest.empty();) {
+    const utf8_character next = take_character(rest);
+    if (!next.code)
+      return config::problem{"the target name is not valid UTF-8; save the file as UTF-8"};
+    has_control_character = has_control_character || !next.is_printable();
   }
-  if (name.find_first_not_of(' ') == name.npos || has_control_character(name)) {
+  if (name.find_first_not_of(' ') == name.npos || has_control_character) {
     return config::problem{"a target name must not be empty or contain control characters"};
   }
   // Names are printed and stored without redaction.

@@ -7,6 +7,7 @@
 #include "deploy/local/topology.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/job/job.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/output/metrics/families.hpp"
 #include "program/testing/sample_results.hpp"
 #include "runner/jobs/catalogue.hpp"
@@ -54,7 +55,7 @@ json declarations() {
            {"jobs", workloads::shipped_jobs()},
            {"metrics", metric_list(metrics::of_result(sample.r))},
            {"result_metrics", metric_list(metrics::sample_result_families())}};
-  for (const auto& key : config::job_options()) {
+  for (const auto& key : config::job_keys()) {
     all["keys"].push_back({{"name", key.name},
                            {"default", key.fallback},
                            {"values", key.allowed},

@@ -1,17 +1,14 @@
 #include "harness/engine/load/batching.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "harness/api/external_session.hpp"
 #include "harness/base/stats/random.hpp"
-#include "harness/job/operations.hpp"
+#include "harness/job/job_keys.hpp"
 
 namespace lockmark::run {
 namespace {
 
-// The backlog is known only with a delay, so a small limit could not be enforced.
-constexpr std::uint64_t smallest_planned_backlog = 1000;
 constexpr std::size_t pauses_per_row = 251;
 constexpr std::uint32_t most_retry_rows = 64;
 // Clients and arrivals use the streams below this one.
@@ -37,32 +34,8 @@ std::vector<duration> sorted_pauses(const config::retry_policy& policy, std::uin
 
 }  // namespace
 
-std::string_view key_that_needs_calls(const config::job& job) {
-  if (job.has_steps()) return job.work == work_pool::none ? "keys_per_attempt" : "work";
-  // An adapter runs only the cycle of the mutex workload by itself.
-  if (job.workload != "auto" && job.workload != "mutex") return "workload";
-  if (!job.faults.empty()) return "faults";
-  if (job.writes()) return "resource.write";
-  if (job.renew) return "renew";
-  if (job.max_retries) return "max_retries";
-  if (job.ramps_clients()) return "load.stages";
-  if (job.reentrancy > 1) return "reentrancy";
-  if (job.guard != config::guard_kind::none) return "guard";
-  if (job.holder != config::holder_kind::careless) return "holder";
-  if (job.loop == config::loop_kind::partly_open) return "load.cycles";
-  if (job.arrives_by_rate() && job.backlog < smallest_planned_backlog) return "load.backlog";
-  // The adapter chooses the client for an arrival, so that client's key cannot be planned.
-  const auto has_own_keys = [](const config::operation& o) {
-    return o.keys.kind == config::key_choice::shape::own;
-  };
-  if (job.arrives_by_rate() && std::ranges::any_of(config::operations_of(job), has_own_keys)) {
-    return "keys";
-  }
-  return {};
-}
-
 bool runs_in_batches(const config::job& job, const description& client) {
-  return declared_in(client).runs_cycles && key_that_needs_calls(job).empty();
+  return declared_in(client).runs_cycles && config::key_that_needs_calls(job).empty();
 }
 
 cycle_plan cycle_plan_of(const config::job& job, std::uint32_t instance) {

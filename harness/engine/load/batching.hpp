@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "harness/api/cycle_session.hpp"
 #include "harness/job/job.hpp"
@@ -12,9 +11,6 @@ namespace lockmark::run {
 // The arrivals of an open loop are sent this long before they are due, so a new rate takes effect
 // this much later.
 inline constexpr duration planning_lead = std::chrono::milliseconds{100};
-
-// The job key that needs a request for each call, or nothing if the job can be planned ahead.
-std::string_view key_that_needs_calls(const config::job& job);
 
 // Whether the client that gave this description runs the job as planned cycles.
 bool runs_in_batches(const config::job& job, const description& client);

@@ -12,6 +12,7 @@
 #include "harness/engine/load/cycle_load.hpp"
 #include "harness/engine/load/driver_calls.hpp"
 #include "harness/engine/load/resource_call.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/measure/check/event_ring.hpp"
 #include "harness/measure/fault_findings.hpp"
 
@@ -50,7 +51,8 @@ attempt_log::shape log_shape(const worker_setup& c, std::size_t room) {
 // Null if the session needs a request for each call, or the job does.
 cycle_session* cycles_of(session& s, const config::job& job) {
   auto* const external = dynamic_cast<external_session*>(&s);
-  return external != nullptr && key_that_needs_calls(job).empty() ? external->cycles() : nullptr;
+  if (external == nullptr || !config::key_that_needs_calls(job).empty()) return nullptr;
+  return external->cycles();
 }
 
 std::size_t overdue_clients_of(const std::vector<std::unique_ptr<session>>& sessions) {

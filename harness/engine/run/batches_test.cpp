@@ -10,6 +10,7 @@
 #include "harness/engine/load/batching.hpp"
 #include "harness/engine/run/run_job.hpp"
 #include "harness/engine/run/testing/simulated_adapter.hpp"
+#include "harness/job/job_keys.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::run {
@@ -286,7 +287,7 @@ TEST(batches, are_not_used_if_the_job_needs_each_call) {
   EXPECT_FALSE(runs_in_batches(batch_job({}), {{"client.protocol", "2"}}));
   for (const std::string set : {"renew=true", "reentrancy=2", "guard=register", "holder=careful"}) {
     EXPECT_FALSE(runs_in_batches(batch_job({set}), adapter));
-    EXPECT_EQ(key_that_needs_calls(batch_job({set})), set.substr(0, set.find('=')));
+    EXPECT_EQ(config::key_that_needs_calls(batch_job({set})), set.substr(0, set.find('=')));
   }
   const result renewed = run_adapter({"renew=true", "keys=own", "lease=30ms", "hold=100ms"});
   EXPECT_GT(renewed.totals.counts[counter::renewals], 1000U);

@@ -6,6 +6,7 @@
 
 #include "harness/api/external_session.hpp"
 #include "harness/engine/load/batching.hpp"
+#include "harness/job/job_keys.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -65,7 +66,7 @@ void measure_external_client(result& r) {
     return;
   }
   m.pipe_share = pipe_share(r);
-  m.key_that_needs_calls = key_that_needs_calls(r.job);
+  m.key_that_needs_calls = config::key_that_needs_calls(r.job);
 }
 
 }  // namespace lockmark::run

@@ -13,6 +13,7 @@
 #include "harness/engine/run/run_job.hpp"
 #include "harness/engine/run/testing/simulated_adapter.hpp"
 #include "harness/engine/run/testing/test_passing.hpp"
+#include "harness/job/job_keys.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::run {
@@ -225,7 +226,7 @@ TEST(several_keys, an_adapter_that_runs_cycles_gets_every_key) {
   EXPECT_GT(r.found.deadlocks.cycles, 0U);
   config::job other = config::default_job();
   other.workload = "a_new_one";
-  EXPECT_EQ(key_that_needs_calls(other), "workload");
+  EXPECT_EQ(config::key_that_needs_calls(other), "workload");
 }
 
 TEST(mixed_operations, a_long_one_is_blamed_until_it_has_its_own_keys) {

@@ -18,7 +18,7 @@ std::expected<duration, problem> parse_pause(std::string_view text) {
 }
 
 std::expected<retry_policy, problem> parse_range(retry_policy::shape kind, const call& split,
-                                 std::string_view text) {
+                                                 std::string_view text) {
   const auto least = parse_duration(split.arguments[0]);
   if (!least) return least.error();
   const auto greatest = parse_pause(split.arguments[1]);

@@ -13,6 +13,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/job/job.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/target/scheme.hpp"
 #include "program/commands/help/topics.hpp"
 #include "runner/jobs/jobs.hpp"
@@ -177,7 +178,7 @@ json keys_of(const catalogue& known) {
       }
     }
   };
-  for (const auto& row : config::job_options()) {
+  for (const auto& row : config::job_keys()) {
     if (row.name == "options.*") {
       add_options_of_locks();
     } else {

@@ -12,6 +12,7 @@
 #include "deploy/local/process.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/memory_file.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/values/quantity.hpp"
 #include "runner/clients/client_check.hpp"
@@ -59,7 +60,7 @@ void remove_if_present(const std::filesystem::path& file) {
 
 // A side may be an older lockmark, which refuses the keys that were added since.
 std::string without_defaults(const config::job& job) {
-  const auto options = config::job_options();
+  const auto options = config::job_keys();
   auto settings = config::write_all(options, job);
   for (const auto& preset : config::write_all(options, config::default_job())) {
     // Without this key, an open loop would choose the number of clients.

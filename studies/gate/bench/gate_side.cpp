@@ -9,6 +9,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/job/job_keys.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/settings.hpp"
 #include "harness/job/target/target.hpp"
@@ -40,7 +41,7 @@ std::string program_at(const std::string& name, const std::string& path) {
 bool is_side_key(const std::string& key) {
   const auto matches = [&key](const auto& option) { return matches_glob(option.name, key); };
   return key == "on" || key == "with" || key == "client" || key == "clients" || key == "rate" ||
-         std::ranges::any_of(config::job_options(), matches);
+         std::ranges::any_of(config::job_keys(), matches);
 }
 
 }  // namespace
