@@ -8,8 +8,8 @@ else()
 endif()
 lockmark_library(lm_cli OPTIMIZE Og
   SOURCES program.cpp options/combinations.cpp options/groups.cpp options/password_command.cpp
-    options/foreign_folder.cpp options/resume.cpp options/saved_actions.cpp
-    options/similar_option.cpp options/typed_paths.cpp commands/command_audit.cpp
+    options/foreign_folder.cpp options/resume.cpp
+    options/similar_option.cpp commands/command_audit.cpp
     commands/command_capacity.cpp commands/command_claims.cpp commands/command_clean.cpp
     commands/command_doctor.cpp commands/command_faults.cpp commands/command_fetch.cpp
     commands/command_gate.cpp commands/command_init.cpp commands/command_job.cpp

@@ -61,15 +61,8 @@ std::string_view form_name(setting::form kind) {
 std::string nearest_name(std::string_view key, const std::vector<std::string>& known) {
   // Real keys are short; an absurdly long one must not take absurdly long.
   const std::string_view start = key.substr(0, 50);
-  const std::string* nearest = nullptr;
-  std::size_t least = 0;
-  for (const std::string& name : known) {
-    const std::size_t distance = name_distance(start, name);
-    if (nearest != nullptr && distance >= least) continue;
-    nearest = &name;
-    least = distance;
-  }
-  return *nearest;
+  return std::ranges::min(known, {},
+                          [start](const std::string& name) { return name_distance(start, name); });
 }
 
 bool names_key(std::string_view row_name, std::string_view key) {

@@ -3,12 +3,20 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 #include <vector>
 
-#include "program/options/option_value.hpp"
 #include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {
+
+// One value of a command's option, as --resume handles it.
+struct option_value {
+  std::string name;  // empty for an argument
+  std::string value;
+  bool is_flag = false;
+  bool is_path = false;
+};
 
 // Throws usage_error if the folder has a device or a pipe, or if a run has a symbolic link.
 void refuse_special_files(const std::filesystem::path& folder, const result_index& index);

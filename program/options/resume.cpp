@@ -6,19 +6,20 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
-#include <sstream>
+#include <string>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/process/password_command.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/output/rows/read.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/foreign_folder.hpp"
-#include "program/options/typed_paths.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/short_options.hpp"
@@ -48,13 +49,9 @@ constexpr std::string_view changeable_options =
 // One side of a gate is a list of words. Unless it has quotes, each word can be judged on its own.
 bool is_side_without_secrets(const std::string& side) {
   if (side.find_first_of("'\"") != std::string::npos) return false;
-  std::istringstream words(side);
-  for (std::string word; words >> word;) {
-    const bool is_setting = word.find('=') != std::string::npos;
-    if (!is_setting || (!word.starts_with("client=") && without_secrets(word) != word))
-      return false;
-  }
-  return true;
+  return std::ranges::all_of(words_in(side, white_space), [](const std::string& word) {
+    return word.contains('=') && (word.starts_with("client=") || without_secrets(word) == word);
+  });
 }
 
 // Options with the same key replace each other. Each job key of --set is separate, and so is each
@@ -211,6 +208,54 @@ std::vector<option_value> remaining_options(std::vector<option_value> saved,
     kept.push_back(old);
   }
   return kept;
+}
+
+constexpr std::string_view file_parameters =
+    "*password-file ca cert key passfile sslcert sslkey sslrootcert sslcrl sslcrldir";
+
+bool is_other_file_there(const std::filesystem::path& file,
+                         const std::filesystem::path& destination) {
+  std::error_code missing;
+  return std::filesystem::exists(file, missing) &&
+         !std::filesystem::equivalent(file, destination / file, missing);
+}
+
+std::string anchored_target(const std::string& target, const std::filesystem::path& destination) {
+  std::string_view base = target;
+  std::optional<std::string_view> rest = cut_at(base, '?');
+  std::string result(base);
+  for (char separator = '?'; rest; separator = '&') {
+    std::string_view pair = *rest;
+    rest = cut_at(pair, '&');
+    std::string_view name = pair;
+    const auto file = percent_decoded(cut_at(name, '=').value_or(""));
+    result += separator;
+    if (matches_any(file_parameters, name) && file && is_other_file_there(*file, destination)) {
+      result += fmt::format("{}={}", name,
+                            percent_encoded(std::filesystem::absolute(*file).string(), "-._~/"));
+    } else {
+      result += pair;
+    }
+  }
+  return result;
+}
+
+// The shell command, made to run in the current directory wherever it is started.
+std::string anchored_command(const std::string& command) {
+  return fmt::format("cd {} || exit; {}", shell_word(std::filesystem::current_path().string()),
+                     command);
+}
+
+// A value that means the same in `destination` as the option's value does here.
+std::string anchored_value(const option_value& option, const std::filesystem::path& destination) {
+  if (option.name == "--launch") return anchored_command(option.value);
+  if (option.name == "--on") return anchored_target(option.value, destination);
+  // A job or a client may be a built-in name instead of a file.
+  const bool may_be_name = option.name.empty() || matches_any("--client --scenarios", option.name);
+  std::error_code missing;
+  if (!option.is_path || (may_be_name && !std::filesystem::exists(option.value, missing)))
+    return option.value;
+  return std::filesystem::absolute(option.value).string();
 }
 
 // The password command of the environment stays with the user's own folders, as their options do.

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "drivers/backends.hpp"
 #include "drivers/combined.hpp"
@@ -25,8 +24,7 @@ constexpr std::string_view faulty_prefix = "faulty/";
 
 template <class Kinds>
 const auto& find(const Kinds& kinds, std::string_view what, std::string_view name) {
-  const auto found =
-      std::find_if(kinds.begin(), kinds.end(), [&](const auto& k) { return k.name == name; });
+  const auto found = std::ranges::find(kinds, name, &Kinds::value_type::name);
   if (found != kinds.end()) return *found;
   std::vector<std::string_view> known;
   for (const auto& k : kinds) known.push_back(k.name);
@@ -62,13 +60,12 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
 catalogue::catalogue(std::vector<lock_kind> extra_locks)
     : locks_(std::move(extra_locks)), workloads_(workloads::all()) {
   for (const backend& b : backends::all) {
-    std::ranges::move(b.locks(), std::back_inserter(locks_));
-    if (b.lockless_strategies != nullptr)
-      std::ranges::move(b.lockless_strategies(), std::back_inserter(locks_));
+    locks_.append_range(b.locks());
+    if (b.lockless_strategies != nullptr) locks_.append_range(b.lockless_strategies());
   }
   for (const auto& kinds :
        {exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {
-    locks_.insert(locks_.end(), kinds.begin(), kinds.end());
+    locks_.append_range(kinds);
   }
   add_versions();
   user_client_ = lock("exec/lock");
@@ -149,8 +146,7 @@ std::string_view catalogue::usual_lock(std::string_view form, const config::job&
   features wanted;
   if (job.reentrancy > 1) wanted = feature::reentrant;
   for (const std::string_view name : usual) {
-    const auto known =
-        std::ranges::find_if(locks_, [&](const lock_kind& l) { return l.name == name; });
+    const auto known = std::ranges::find(locks_, name, &lock_kind::name);
     if (known == locks_.end() || !runs_on(*known, form)) continue;
     if (job.read_share > 0 && known->readers.empty()) continue;
     if (wanted.without(known->has).empty()) return known->name;

@@ -12,10 +12,6 @@
 namespace lockmark::cli {
 namespace {
 
-void append_settings(std::vector<std::string>& all, const std::vector<std::string>& more) {
-  all.insert(all.end(), more.begin(), more.end());
-}
-
 // Delays all faults by the same time, up to half a second. At a fixed time, a fault would always
 // meet the same phase of sessions, ticks and leases.
 std::vector<std::string> shifted_faults(const config::job& job, std::uint64_t repetition) {
@@ -90,13 +86,13 @@ std::vector<std::string> job_template::assignments(const command_options& given,
     all.push_back(
         fmt::format("seed={}", seed.value_or(draft().seed) + changes.repetition.value_or(0)));
   }
-  append_settings(all, changes.defaults);
+  all.append_range(changes.defaults);
   config::job with_defaults = draft();
   for (const std::string& setting : changes.defaults) config::apply_set(with_defaults, setting);
   std::vector<std::string> later = given.set;
-  append_settings(later, changes.overrides);
-  append_settings(all, settings_of(given.load, with_defaults, later));
-  append_settings(all, later);
+  later.append_range(changes.overrides);
+  all.append_range(settings_of(given.load, with_defaults, later));
+  all.append_range(later);
   return all;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/base/lists.hpp"
 #include "harness/job/faults/kind.hpp"
 #include "harness/job/job.hpp"
 #include "harness/job/option.hpp"
@@ -45,16 +46,20 @@ std::string takers_of(std::string_view key) {
   for (const fault_kind* kind : kinds()) {
     if (kind->takes(key, {})) all.push_back(fmt::format("'do: {}'", kind->name));
   }
-  return fmt::format("{}", fmt::join(all, " and "));
+  return joined(all, {}, " and ");
+}
+
+std::string unknown_word(std::string_view word, std::string_view text,
+                         const std::vector<std::string>& known) {
+  return expected(joined(known), text, "may be a misspelling of " + nearest_name(word, known))
+      .sentence;
 }
 
 void read_kind(given_keys& fault, std::string_view key, const std::string& text) {
   fault.plan.what = find_kind(text);
   if (fault.plan.what != nullptr) return;
   const auto names = kind_names();
-  fault.refuse(key, expected(fmt::format("{}", fmt::join(names, ", ")), text,
-                             fmt::format("may be a misspelling of {}", nearest_name(text, names)))
-                        .sentence);
+  fault.refuse(key, unknown_word(text, text, names));
 }
 
 void check_participant(const given_keys& fault, std::string_view key, const std::string& text) {
@@ -71,11 +76,7 @@ void read_who(given_keys& fault, std::string_view key, const std::string& text) 
   if (found == nullptr) {
     std::vector<std::string> names;
     for (const target_word& each : target_words()) names.emplace_back(each.word);
-    const auto first = text.substr(0, text.find(' '));
-    fault.refuse(key,
-                 expected(fmt::format("{}", fmt::join(names, ", ")), text,
-                          fmt::format("may be a misspelling of {}", nearest_name(first, names)))
-                     .sentence);
+    fault.refuse(key, unknown_word(text.substr(0, text.find(' ')), text, names));
   }
   if (!names_follow(text, found->names)) {
     constexpr std::array endings{"' alone", " 1'", " 1 2'"};

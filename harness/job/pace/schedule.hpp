@@ -14,7 +14,6 @@
 #include "harness/base/stats/random.hpp"
 #include "harness/base/time/clock.hpp"
 #include "harness/job/job.hpp"
-#include "harness/job/pace/ramp.hpp"
 #include "harness/job/values/quantity.hpp"
 
 namespace lockmark::pace {
@@ -29,6 +28,22 @@ struct share {
 // The offset of arrival `index` (from 0) at a constant rate: index * per / events, rounded down to
 // the nanosecond and computed exactly, so nothing drifts. Saturates at the largest duration.
 duration constant_offset(config::rate rate, std::uint64_t index);
+
+// Converts a number of expected arrivals to the time by which `load.stages` has made them due.
+class ramp {
+ public:
+  // The warm-up runs at the initial rate, and the stages follow it.
+  explicit ramp(const config::job& job);
+
+  // The offset from the start of the load, or nothing after the last stage. REQUIRES: `arrivals`
+  // never decreases.
+  std::optional<duration> offset_of(double arrivals);
+
+ private:
+  std::vector<config::load_stage> stages_;
+  std::size_t current_ = 0;
+  double passed_ = 0;  // arrivals of the stages before the current one
+};
 
 // The arrivals of one worker, in order. The same arguments always give the same plan.
 class schedule {

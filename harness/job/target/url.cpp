@@ -3,13 +3,13 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::config {
 namespace {
@@ -143,10 +143,8 @@ std::expected<host_port, problem> split_host(std::string_view text, std::size_t 
 }
 
 std::optional<std::uint16_t> read_port(std::string_view text) {
-  std::uint16_t port = 0;
-  const auto [stop, status] = std::from_chars(text.begin(), text.end(), port);
-  if (status != std::errc{} || stop != text.end() || port == 0) return std::nullopt;
-  return port;
+  const auto port = whole_number<std::uint16_t>(text);
+  return port == 0 ? std::nullopt : port;
 }
 
 std::string format_url(const url& parts, bool with_secrets) {

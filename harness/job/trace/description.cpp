@@ -6,6 +6,7 @@
 #include <ranges>
 #include <vector>
 
+#include "harness/base/lists.hpp"
 #include "harness/job/trace/display.hpp"
 
 namespace lockmark::trace {
@@ -19,11 +20,9 @@ std::string rounded_duration(duration d) {
 
 std::string hottest_keys_text(const summary& trace) {
   constexpr std::size_t most_keys = 3;
-  std::vector<std::string> keys;
-  for (const hot_key& key : trace.hottest | std::views::take(most_keys)) {
-    keys.push_back(fmt::format("#{} {}", keys.size() + 1, key.name));
-  }
-  return fmt::format("{}", fmt::join(keys, ", "));
+  std::size_t rank = 0;
+  return joined(trace.hottest | std::views::take(most_keys),
+                [&rank](const hot_key& key) { return fmt::format("#{} {}", ++rank, key.name); });
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "harness/job/trace/display.hpp"
 
-#include "harness/base/strings.hpp"
 #include "harness/base/utf8.hpp"
 
 namespace lockmark::trace {
@@ -17,10 +16,6 @@ std::string displayable(std::string_view text, std::size_t max_bytes) {
     }
   }
   return shown;
-}
-
-std::string columns_option(std::string_view mapping) {
-  return "--columns " + shell_quoted(displayable(mapping));
 }
 
 }  // namespace lockmark::trace

@@ -12,7 +12,4 @@ namespace lockmark::trace {
 // Replaces control characters and invalid UTF-8 with '?'. Longer text is cut and ends with "...".
 std::string displayable(std::string_view text, std::size_t max_bytes = std::string_view::npos);
 
-// "--columns 'MAPPING'", quoted for a shell.
-std::string columns_option(std::string_view mapping);
-
 }  // namespace lockmark::trace

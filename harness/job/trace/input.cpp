@@ -1,5 +1,6 @@
 #include "harness/job/trace/input.hpp"
 
+#include <iconv.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -9,24 +10,13 @@
 #include <utility>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/job/trace/display.hpp"
 
 namespace lockmark::trace {
 namespace {
 
 constexpr unsigned chunk_bytes = 1U << 16U;
-
-// The two halves of a surrogate pair are encoded separately, which keeps distinct keys distinct.
-void append_utf8(std::string& out, unsigned unit) {
-  const auto put = [&out](unsigned byte) { out += static_cast<char>(byte); };
-  if (unit < 0x80) {
-    put(unit);
-    return;
-  }
-  if (unit >= 0x800) put(0xe0U | (unit >> 12U));
-  put((unit >= 0x800 ? 0x80U : 0xc0U) | ((unit >> 6U) & 0x3fU));
-  put(0x80U | (unit & 0x3fU));
-}
 
 }  // namespace
 
@@ -66,10 +56,10 @@ line_reader::line_reader(byte_source source, std::string name)
   if (raw_.starts_with("\xef\xbb\xbf")) {
     raw_.erase(0, 3);
   } else if (raw_.starts_with("\xff\xfe") || raw_.starts_with("\xfe\xff")) {
-    encoding_ = raw_.front() == '\xff' ? encoding::utf16_le : encoding::utf16_be;
+    convert_from(raw_.front() == '\xff' ? "UTF-16LE" : "UTF-16BE");
     raw_.erase(0, 2);
   } else if (raw_.size() >= 4 && raw_[1] == '\0' && raw_[3] == '\0') {
-    encoding_ = encoding::utf16_le;
+    convert_from("UTF-16LE");
   }
   decode();
 }
@@ -77,22 +67,37 @@ line_reader::line_reader(byte_source source, std::string name)
 void line_reader::fail(std::uint64_t line, std::string_view cause, std::string_view mapping) const {
   const std::string text = displayable(fmt::format("trace {}:{}: {}", name_, line, cause));
   if (mapping.empty()) throw usage_error(text);
-  throw usage_error("{}; check this mapping and add it to the command:\n  {}", text,
-                    columns_option(mapping));
+  throw usage_error("{}; check this mapping and add it to the command:\n  --columns {}", text,
+                    shell_quoted(displayable(mapping)));
 }
 
+void line_reader::convert_from(const char* encoding) {
+  iconv_t opened = iconv_open("UTF-8", encoding);
+  if (reinterpret_cast<std::intptr_t>(opened) == -1)
+    fail(1, "this system cannot convert UTF-16; save the file as UTF-8");
+  converter_ = {opened, iconv_close};
+}
+
+// An incomplete character stays in raw_.
 void line_reader::decode() {
   text_.erase(0, std::exchange(at_, 0));
-  if (encoding_ == encoding::utf8) {
+  if (!converter_) {
     text_ += raw_;
     raw_.clear();
     return;
   }
-  const std::size_t low = encoding_ == encoding::utf16_le ? 0 : 1;
-  const auto byte = [this](std::size_t i) { return unsigned{static_cast<unsigned char>(raw_[i])}; };
-  std::size_t i = 0;
-  for (; i + 1 < raw_.size(); i += 2) append_utf8(text_, byte(i + low) | (byte(i + 1 - low) << 8U));
-  raw_.erase(0, i);
+  char* in = raw_.data();
+  std::size_t unread = raw_.size();
+  std::size_t room = 2 * unread;
+  text_.append(room, '\0');
+  char* out = text_.data() + text_.size() - room;
+  const bool is_invalid =
+      iconv(converter_.get(), &in, &unread, &out, &room) == SIZE_MAX && errno == EILSEQ;
+  text_.resize(text_.size() - room);
+  raw_.erase(0, raw_.size() - unread);
+  if (!is_invalid) return;
+  const auto more_lines = static_cast<std::uint64_t>(std::ranges::count(text_, '\n'));
+  fail(number_ + more_lines + (line_ended_ ? 1 : 0), "is not valid UTF-16; save the file as UTF-8");
 }
 
 bool line_reader::read_more() {

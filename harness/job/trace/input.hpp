@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,15 +54,14 @@ class line_reader {
                          std::string_view mapping = {}) const;
 
  private:
-  enum class encoding : std::uint8_t { utf8, utf16_le, utf16_be };
-
+  void convert_from(const char* encoding);
   bool read_more();
   void decode();
 
   byte_source source_;
   std::string name_;
-  encoding encoding_ = encoding::utf8;
-  std::string raw_;  // not decoded yet
+  std::shared_ptr<void> converter_;  // of iconv; null for UTF-8
+  std::string raw_;                  // not decoded yet
   std::string text_;
   std::size_t at_ = 0;
   bool after_cr_ = false;

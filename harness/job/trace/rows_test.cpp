@@ -42,6 +42,17 @@ TEST(trace_rows, reads_utf16) {
   EXPECT_EQ(rows_in(text, "", 3), "0 a -1;");
 }
 
+TEST(trace_rows, reads_utf16_pairs_across_chunks_and_refuses_half_a_pair) {
+  const auto big_endian = [](std::u16string_view units) {
+    std::string bytes = "\xFE\xFF";
+    for (const char16_t c : units) bytes += {static_cast<char>(c >> 8U), static_cast<char>(c)};
+    return bytes;
+  };
+  EXPECT_EQ(rows_in(big_endian(u"time,key\n1,\U0001f512\n"), "", 1), "0 \U0001f512 -1;");
+  EXPECT_THAT(rows_in(big_endian(u"time,key\n1,\xd83dz\n")),
+              testing::HasSubstr("t:2: is not valid UTF-16"));
+}
+
 TEST(trace_rows, names_the_line_and_the_cause) {
   const std::vector<std::pair<std::string, std::string>> wrong{
       {"time,key,hold\n0,a,5\n", "t:1: 'hold' has no unit"},

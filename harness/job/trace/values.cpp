@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <string>
@@ -13,13 +14,17 @@
 namespace lockmark::trace {
 namespace {
 
+std::size_t leading_digits(std::string_view text) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  return static_cast<std::size_t>(std::ranges::find_if_not(text, is_digit) - text.begin());
+}
+
 using config::problem;
 using origin = timestamp::origin;
 
-constexpr std::int64_t second_ns = 1'000'000'000;
 constexpr long double latest_ns = 4e18L;  // the year 2096; two such times can be subtracted
 
-// Consumes a text from left to right.
+// Consumes a text from left to right. std::chrono::parse would need a stream for every row.
 class cursor {
  public:
   explicit cursor(std::string_view text) : rest_(text) {}
@@ -42,12 +47,12 @@ class cursor {
 
   // Returns -1 if there is no digit.
   std::int64_t digits(std::size_t at_most) {
-    std::int64_t value = -1;
-    for (; at_most > 0 && !done() && rest_.front() >= '0' && rest_.front() <= '9'; --at_most) {
-      value = (std::max<std::int64_t>(value, 0) * 10) + (rest_.front() - '0');
-      rest_.remove_prefix(1);
-    }
-    return value;
+    std::uint64_t value = 0;
+    const auto [end, error] =
+        std::from_chars(rest_.begin(), rest_.begin() + std::min(at_most, size()), value);
+    if (error != std::errc{}) return -1;
+    rest_ = {end, rest_.end()};
+    return static_cast<std::int64_t>(value);
   }
 
   // The digits after a decimal mark.
@@ -56,7 +61,7 @@ class cursor {
     const std::int64_t value = std::max<std::int64_t>(digits(18), 0);
     long double scale = 1;
     for (std::size_t n = size(); n < before; ++n) scale *= 10;
-    skip("0123456789");
+    rest_.remove_prefix(leading_digits(rest_));
     return static_cast<long double>(value) / scale;
   }
 
@@ -136,8 +141,8 @@ std::optional<timestamp> from_number(long double value, std::optional<duration> 
                    .since = ns >= 1e17L ? origin::utc : origin::trace_start};
 }
 
-// "10:15", "10:15:30.250" or "3:04:05 PM", as ns since midnight.
-std::optional<std::int64_t> take_time_of_day(cursor& at) {
+// "10:15", "10:15:30.250" or "3:04:05 PM", as the time since midnight.
+std::optional<duration> take_time_of_day(cursor& at) {
   std::int64_t hour = at.digits(2);
   const std::int64_t minute = at.take(":") != 0 ? at.digits(2) : -1;
   const std::int64_t second = at.take(":") != 0 ? at.digits(2) : 0;
@@ -150,7 +155,8 @@ std::optional<std::int64_t> take_time_of_day(cursor& at) {
     hour = (hour % 12) + (half == 'P' || half == 'p' ? 12 : 0);
     at.skip(" ");
   }
-  return (((((hour * 60) + minute) * 60) + second) * second_ns) + std::llround(fraction * 1e9L);
+  return std::chrono::hours{hour} + std::chrono::minutes{minute} + std::chrono::seconds{second} +
+         duration{std::llround(fraction * 1e9L)};
 }
 
 struct civil_date {
@@ -193,7 +199,8 @@ bool apply_zone(cursor at, timestamp& time) {
   const std::int64_t hours = at.digits(2);
   at.take(":");
   const std::int64_t minutes = std::max<std::int64_t>(at.digits(2), 0);
-  time.ns += (sign == '+' ? -60 : 60) * ((hours * 60) + minutes) * second_ns;
+  const duration offset = std::chrono::hours{hours} + std::chrono::minutes{minutes};
+  time.ns += sign == '+' ? -offset.count() : offset.count();
   at.skip(" ");
   return sign != 0 && hours >= 0 && (at.done() || at.rest() == "UTC");
 }
@@ -220,22 +227,21 @@ std::expected<timestamp, problem> parse_date_and_time(std::string_view text) {
                     config::in_quotes(text))};
   }
   const duration midnight = std::chrono::sys_days{day}.time_since_epoch();
-  timestamp time{.ns = midnight.count() + *of_day, .since = origin::local};
+  timestamp time{.ns = (midnight + *of_day).count(), .since = origin::local};
   if (!apply_zone(at, time)) return not_a_time(text);
   return time;
 }
 
 // "202603010930", "20260301093000.250", "20260301093000250" or "20260301T093000Z".
 std::optional<timestamp> parse_compact_time(std::string_view text) {
-  constexpr std::string_view digits = "0123456789";
-  const std::size_t run = std::min(text.find_first_not_of(digits), text.size());
+  const std::size_t run = leading_digits(text);
   const bool is_joined = run == 12 || (run >= 14 && run <= 23 && (run - 14) % 3 == 0);
   const bool is_split = run == 8 && text.size() > 12 &&
                         std::string_view{"Tt _-"}.find(text[8]) != std::string_view::npos;
   if (!is_joined && !is_split) return std::nullopt;
   if (!text.starts_with("19") && !text.starts_with("20")) return std::nullopt;
   std::string clock{text.substr(is_split ? 9 : 8)};
-  const std::size_t size = std::min(clock.find_first_not_of(digits), clock.size());
+  const std::size_t size = leading_digits(clock);
   if (size == 4 && clock.find_first_of(".,") != std::string::npos) return std::nullopt;
   if (size > 6) clock.insert(6, ".");
   if (size > 4) clock.insert(4, ":");
@@ -246,10 +252,10 @@ std::optional<timestamp> parse_compact_time(std::string_view text) {
   return *time;
 }
 
-std::optional<std::int64_t> parse_time_of_day(std::string_view text) {
+std::optional<duration> parse_time_of_day(std::string_view text) {
   cursor at(text);
-  const auto ns = take_time_of_day(at);
-  return at.done() ? ns : std::nullopt;
+  const auto time = take_time_of_day(at);
+  return at.done() ? time : std::nullopt;
 }
 
 std::expected<duration, problem> parse_any_hold(std::string_view text,
@@ -258,7 +264,7 @@ std::expected<duration, problem> parse_any_hold(std::string_view text,
   if (!number) {
     const auto clock_form =
         std::ranges::count(text, ':') == 2 ? parse_time_of_day(text) : std::nullopt;
-    return clock_form ? duration{*clock_form} : config::parse_duration(text);
+    return clock_form ? *clock_form : config::parse_duration(text);
   }
   if (!*number) return number->error();
   if (**number == 0) return duration{};
@@ -272,6 +278,34 @@ std::expected<duration, problem> parse_any_hold(std::string_view text,
 }
 
 }  // namespace
+
+std::optional<grouped_number> parse_grouped(std::string_view text) {
+  constexpr std::array<std::string_view, 7> separators{".",      ",",      " ",     "'",
+                                                       "\u00a0", "\u202f", "\u2019"};
+  const std::size_t head = leading_digits(text);
+  if (head == 0 || head > 3 || text.front() == '0') return std::nullopt;
+  std::string_view rest = text.substr(head);
+  std::string_view separator;
+  for (const std::string_view s : separators) {
+    if (rest.starts_with(s)) separator = s;
+  }
+  if (separator.empty()) return std::nullopt;
+  std::string plain{text.substr(0, head)};
+  int groups = 0;
+  for (; rest.starts_with(separator); ++groups) {
+    rest.remove_prefix(separator.size());
+    if (leading_digits(rest) != 3) return std::nullopt;
+    plain += rest.substr(0, 3);
+    rest.remove_prefix(3);
+  }
+  const bool has_fraction = rest.size() > 1 && (rest.front() == '.' || rest.front() == ',') &&
+                            leading_digits(rest.substr(1)) == rest.size() - 1;
+  if (!rest.empty() && !has_fraction) return std::nullopt;
+  const char mark = separator == "." || separator == "," ? separator.front() : ' ';
+  return grouped_number{.mark = mark,
+                        .is_certain = groups > 1 || has_fraction || mark == ' ',
+                        .plain = plain.append(rest)};
+}
 
 duration unit_by_size(long double value) {
   if (value >= 1e17L) return std::chrono::nanoseconds{1};
@@ -293,7 +327,7 @@ bool is_compact_time(std::string_view text) {
 bool is_missing(std::string_view text) {
   constexpr std::array<std::string_view, 8> spellings{"",  "NULL", "null", "\\N",
                                                       "-", "N/A",  "NaN",  "(null)"};
-  return text.size() <= 6 && std::ranges::find(spellings, text) != spellings.end();
+  return text.size() <= 6 && std::ranges::contains(spellings, text);
 }
 
 std::expected<timestamp, problem> parse_time(std::string_view text, const number_format& format) {
@@ -307,12 +341,12 @@ std::expected<timestamp, problem> parse_time(std::string_view text, const number
     if (!time) return not_a_time(text);
     return *time;
   }
-  if (const auto ns = parse_time_of_day(text)) {
+  if (const auto of_day = parse_time_of_day(text)) {
     if (std::ranges::count(text, ':') == 1 && text.find_first_of(".,") != std::string_view::npos) {
       return problem{
           fmt::format("{} has no hours; export the full date and time", config::in_quotes(text))};
     }
-    return timestamp{.ns = *ns, .since = origin::midnight};
+    return timestamp{.ns = of_day->count(), .since = origin::midnight};
   }
   auto dated = parse_date_and_time(text);
   if (dated) return dated;

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "harness/job/trace/digit_groups.hpp"
 #include "harness/job/trace/records.hpp"
+#include "harness/job/trace/values.hpp"
 
 namespace lockmark::trace {
 

@@ -1,15 +1,14 @@
 // One line of the output of Redis MONITOR.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <ranges>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "harness/base/time/clock.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::trace {
 
@@ -27,10 +26,7 @@ struct monitor_line {
     return n < words.size() ? words[n] : std::string_view{};
   }
   // `names` are separated by spaces.
-  bool is(std::string_view names) const {
-    return std::ranges::any_of(names | std::views::split(' '),
-                               [this](auto one) { return std::string_view(one) == name(); });
-  }
+  bool is(std::string_view names) const { return is_one_of(name(), names); }
   // In a script call, the index in `words` of this key or argument.
   std::optional<std::size_t> position_of(std::string_view argument) const {
     for (std::size_t n = 3; n < words.size(); ++n) {

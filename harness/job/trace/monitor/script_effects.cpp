@@ -5,6 +5,7 @@
 #include "harness/job/trace/monitor/script_effects.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace lockmark::trace {
 namespace {
