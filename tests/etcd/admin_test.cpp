@@ -18,7 +18,9 @@ TEST_F(etcd_clean, keeps_keys_with_similar_names) {
       "app/lockmark/20260101000000abcd0/a app/lockmark/config/a app/lockmarks/20260101000000abcd/a "
       "lockmark/20260101000000abcd/a; do etcdctl put $key x; done");
   const std::string foreign = keys();
-  shell("for id in 20260101000000abcd doctor12; do etcdctl put app/lockmark/$id/k0/1f ''; done");
+  shell(
+      "for id in 20260101000000abcd 202601020000000012; do "
+      "etcdctl put app/lockmark/$id/k0/1f ''; done");
   const ended e = run(dir_.path(), {"clean", url(), "--prefix", "app/", "--yes"});
   EXPECT_EQ(e.status, 0) << e.err;
   EXPECT_EQ(keys(), foreign);

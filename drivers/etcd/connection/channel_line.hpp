@@ -8,7 +8,7 @@
 
 #include "drivers/etcd/connection/channel.hpp"
 #include "drivers/etcd/connection/grpc_session.hpp"
-#include "drivers/etcd/connection/transport.hpp"
+#include "harness/base/async/transport.hpp"
 
 namespace lockmark::etcd {
 

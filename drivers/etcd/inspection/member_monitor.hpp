@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "drivers/etcd/connection/channel.hpp"
-#include "drivers/etcd/connection/transport.hpp"
 #include "drivers/etcd/inspection/member_report.hpp"
+#include "harness/base/async/transport.hpp"
 
 namespace lockmark::etcd {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "drivers/etcd/connection/servers.hpp"
-#include "drivers/etcd/connection/transport.hpp"
 #include "harness/api/driver.hpp"
+#include "harness/base/async/transport.hpp"
 
 namespace lockmark::etcd {
 

@@ -80,6 +80,9 @@ class tls_stream {
   bool is_open() const { return raw_.is_open(); }
   void close() { raw_.close(); }
 
+  // OpenSSL's state, also after a failed handshake. Null if no handshake has started.
+  const ssl_st* session() const { return ssl_.get(); }
+
  private:
   struct freed {
     void operator()(ssl_st* s) const;

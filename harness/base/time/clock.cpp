@@ -1,5 +1,6 @@
 #include "harness/base/time/clock.hpp"
 
+#include <fmt/chrono.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/timex.h>
@@ -9,8 +10,6 @@
 #include <cerrno>
 #include <cmath>
 #include <ctime>
-
-#include "harness/base/time/faked_clock.hpp"
 
 namespace lockmark {
 namespace {
@@ -29,14 +28,6 @@ bool differs_from_kernel(clockid_t which) {
   if (syscall(SYS_clock_gettime, which, &t) != 0) return false;
   const std::int64_t kernel_ns = std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
   return kernel_ns < before_ns - tolerance_ns || kernel_ns > read_ns(which) + tolerance_ns;
-}
-
-std::string format_utc(std::int64_t wall_ns, const char* pattern) {
-  const std::time_t seconds = wall_ns / 1'000'000'000;
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[32];
-  return {text, std::strftime(text, sizeof text, pattern, &parts)};
 }
 
 }  // namespace
@@ -104,11 +95,11 @@ double clock_slew_ppm() {
 }
 
 std::string iso8601_utc(std::int64_t wall_ns) {
-  return format_utc(wall_ns, "%Y-%m-%dT%H:%M:%SZ");
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(wall_ns / 1'000'000'000));
 }
 
 std::string compact_utc(std::int64_t wall_ns) {
-  return format_utc(wall_ns, "%Y%m%d-%H%M%S");
+  return fmt::format("{:%Y%m%d-%H%M%S}", fmt::gmtime(wall_ns / 1'000'000'000));
 }
 
 }  // namespace lockmark

@@ -52,6 +52,10 @@ class simulated_clock final : public clock {
   std::atomic<std::int64_t> now_ns_{0};
 };
 
+// Whether the C library and the kernel disagree about the time, as under libfaketime. A wait with
+// an absolute timeout then ends at once or never.
+bool has_faked_clock();
+
 // CPU time used so far by the calling thread, and by the whole process (user + system).
 std::int64_t thread_cpu_ns();
 std::int64_t process_cpu_ns();

@@ -8,7 +8,6 @@
 
 #include "harness/base/async/scope.hpp"
 #include "harness/base/async/signal.hpp"
-#include "harness/base/time/faked_clock.hpp"
 #include "harness/engine/agents/agent_run.hpp"
 #include "harness/engine/agents/coordinator_line.hpp"
 #include "harness/engine/agents/join_probe.hpp"

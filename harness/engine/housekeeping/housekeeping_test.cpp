@@ -169,10 +169,10 @@ TEST(leftovers_warning, quotes_the_command_for_a_shell) {
 }
 
 TEST(run_id, matches_only_generated_ids) {
-  for (const char* id : {"20261225101500ab12", "202612251015000012", "doctor42"}) {
+  for (const char* id : {"20261225101500ab12", "202612251015000012"}) {
     EXPECT_TRUE(is_run_id(id)) << id;
   }
-  for (const char* id : {"", "doctor", "doctors", "20261225", "2026122510150aab12", "*",
+  for (const char* id : {"", "doctor", "doctor42", "20261225", "2026122510150aab12", "*",
                          "20261225101500ab1g", "20261225101500ab123"}) {
     EXPECT_FALSE(is_run_id(id)) << id;
   }

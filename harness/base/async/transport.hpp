@@ -1,5 +1,4 @@
-// One TCP connection, plain or by TLS, for one use: see harness/base/async/stream.hpp, whose calls
-// these are.
+// One connection for one use, with or without TLS. It has the calls of `stream`.
 #pragma once
 
 #include <memory>
@@ -12,7 +11,7 @@
 #include "harness/base/async/stream.hpp"
 #include "harness/base/async/tls.hpp"
 
-namespace lockmark::etcd {
+namespace lockmark {
 
 class transport {
  public:
@@ -34,6 +33,7 @@ class transport {
   task<received> read_some(std::span<char> room, time_point deadline) {
     return secure_ ? secure_->read_some(room, deadline) : plain_.read_some(room, deadline);
   }
+  bool is_open() const { return secure_ ? secure_->is_open() : plain_.is_open(); }
   void close() {
     if (secure_) return secure_->close();
     plain_.close();
@@ -44,4 +44,4 @@ class transport {
   std::unique_ptr<tls_stream> secure_;  // instead of plain_
 };
 
-}  // namespace lockmark::etcd
+}  // namespace lockmark
