@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <vector>
 
+#include "harness/base/utf8.hpp"
 #include "harness/output/text/text.hpp"
 #include "harness/output/text/wrap.hpp"
 
@@ -211,15 +212,10 @@ std::string progress_log_line(const std::string& what, const run::progress& p) {
 }
 
 std::string printable(std::string_view text) {
-  std::string clean(text);
-  for (char& c : clean) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f) c = '?';
-  }
-  // U+0080 to U+009F are control characters as well, of two bytes each.
-  for (std::size_t at = 0; (at = clean.find('\xc2', at)) != std::string::npos; ++at) {
-    const bool control = at + 1 < clean.size() && static_cast<unsigned char>(clean[at + 1]) < 0xa0;
-    if (control) clean.replace(at, 2, "?");
+  std::string clean;
+  while (!text.empty()) {
+    const utf8_character next = take_character(text);
+    clean += next.code && !next.is_printable() ? "?" : next.bytes;
   }
   return clean;
 }
