@@ -45,7 +45,7 @@ child::child(const std::vector<std::string>& argv) {
       .arguments = {argv.begin() + 1, argv.end()},
       .search_path = true,
       // These may have a password, or the address behind a proxy.
-      .environment = {"LOCKMARK_TARGET", "LOCKMARK_GATE_PASSWORD", "LOCKMARK_GATE_RESOURCE"},
+      .environment = {"LOCKMARK_TARGET", "LOCKMARK_GATE_RESOURCE"},
       .descriptors = {{STDIN_FILENO, in_there.get()},
                       {STDOUT_FILENO, out_there.get()},
                       {STDERR_FILENO, err_there.get()}}};

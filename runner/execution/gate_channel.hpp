@@ -2,8 +2,8 @@
 //
 // The gate passes one end as standard input and sets `variable`. A side that can keep its clients
 // connected sends `greeting`, and then the path of a run folder after each block. The gate replies
-// with the seed of the next block, or closes the channel. Any other side, such as an older
-// lockmark, ignores the channel and exits after one run.
+// with the seed of the next block, or closes the channel. A side whose wrapper script replaces
+// standard input ignores the channel and exits after one run.
 #pragma once
 
 #include <optional>

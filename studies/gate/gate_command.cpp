@@ -317,6 +317,9 @@ void label_hidden_sides(gate_options& g, const gate_plan& plan, result_index& in
   };
   const auto is_label = [](const std::string& word) { return word.starts_with("--junit-label="); };
   if (std::ranges::none_of(g.saved, has_secret) || std::ranges::any_of(g.saved, is_label)) return;
+  const auto quoted = [](const std::string& word) {
+    return word.contains(' ') ? "'" + word + "'" : word;
+  };
   std::vector<std::string> options = g.saved;
   std::erase_if(options, is_side);
   for (const gate_side* side : {&plan.baseline, &plan.candidate}) {
@@ -324,7 +327,8 @@ void label_hidden_sides(gate_options& g, const gate_plan& plan, result_index& in
       options.push_back(
           fmt::format("--{}=on={}", side->name, shown_target(side->target)));
     }
-    if (!side->own.empty()) options.push_back(fmt::format("--{}={}", side->name, side->own));
+    if (!side->own.empty())
+      options.push_back(fmt::format("--{}={}", side->name, joined(side->own, quoted, " ")));
   }
   g.saved.push_back("--junit-label=" + junit_label(options, plan.job.name(), index.directory));
   index.options.push_back(g.saved.back());

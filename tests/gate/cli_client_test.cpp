@@ -111,15 +111,23 @@ json.dump(run, open(path, "w"))
 }
 
 TEST_F(gated_project, both_sides_restart_if_one_cannot_keep_running) {
-  std::ofstream(dir_ / "older") << fmt::format("#!/bin/sh\nexec '{}' \"$@\" </dev/null\n",
-                                               lockmark({}).front());
+  std::ofstream(dir_ / "side") << fmt::format("#!/bin/sh\nexec '{}' \"$@\" </dev/null\n",
+                                              lockmark({}).front());
   const ended e = shell(fmt::format(
-      "chmod +x older && {} --baseline with=older {} {} --metrics acquire_p50 --fail 'max>1ns'",
+      "chmod +x side && {} --baseline with=side {} {} --metrics acquire_p50 --fail 'max>1ns'",
       short_gate, client("baseline", "0.001"), client("candidate", "0.001")));
   ASSERT_THAT(e.status, testing::AnyOf(1, 3)) << e.out << e.err;
   const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
   EXPECT_GE(starts_of("baseline"), session.at("pairs"));
   EXPECT_GE(starts_of("candidate"), session.at("pairs"));
+}
+
+TEST_F(gated_project, a_side_that_starts_no_run_may_be_too_old) {
+  std::ofstream(dir_ / "side") << "#!/bin/sh\necho \"lockmark: no $LOCKMARK_TARGET\" >&2\nexit 2\n";
+  const ended e =
+      shell("chmod +x side && $lockmark gate one_client --on memory: --baseline with=side");
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.err, AllOf(HasSubstr("no memory:"), HasSubstr("before 1.0.0, upgrade it")));
 }
 
 TEST_F(gated_project, a_violation_counts_even_in_a_block_that_is_too_short_to_compare) {

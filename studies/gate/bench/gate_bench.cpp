@@ -115,7 +115,7 @@ void gate_bench::start(used_side& side) {
     environment.push_back(fmt::format("{}={}", resource_variable, rows->url));
   side.process = std::make_unique<side_process>(gate_run_request{
       side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents,
-      std::move(environment), side.job.job.lock.find("exec/") != std::string::npos});
+      std::move(environment)});
   // Stages, traces and bursts begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }

@@ -58,7 +58,7 @@ void remove_if_present(const std::filesystem::path& file) {
   std::filesystem::remove(file, ignored);
 }
 
-// A side may be an older lockmark, which refuses the keys that were added since.
+// The keys that differ from their defaults, as --set would pass them.
 std::string without_defaults(const config::job& job) {
   const auto options = config::job_keys();
   auto settings = config::write_all(options, job);
@@ -110,14 +110,8 @@ namespace {
 
 local::launch launch_of(const gate_run_request& e, const private_job& job,
                         const std::filesystem::path& log) {
-  // Every release that runs adapters reads the variable.
-  const open_url target = without_password(e.url, e.side.program == this_lockmark || e.has_adapter);
   local::launch what;
   what.argv = {e.side.program, "run", job.job(), "--out", e.runs.string(), "--quiet"};
-  if (!target.url.empty()) {
-    what.argv.push_back("--on");
-    what.argv.push_back(target.url);
-  }
   for (const std::string& assignment : job.set()) {
     what.argv.push_back("--set");
     what.argv.push_back(assignment);
@@ -126,7 +120,8 @@ local::launch launch_of(const gate_run_request& e, const private_job& job,
   what.working_directory = std::filesystem::current_path();
   what.log = log;
   what.environment = e.environment;
-  if (!target.variable.empty()) what.environment.push_back(target.variable);
+  // Every user of the machine can read a command line, but only its owner can read an environment.
+  what.environment.push_back("LOCKMARK_TARGET=" + e.url);
   return what;
 }
 
@@ -243,8 +238,12 @@ report::recorded_run side_process::measure(std::uint64_t seed,
                         gate::has_hung_client(report::read_run(folder));
   if (folder.empty() || exit_code < 0 || (exit_code == 2 && !has_hung)) {
     const std::string sentence = last_error(said);
-    throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name,
-                                  sentence.empty() ? local::describe_status(status) : sentence));
+    const bool may_be_too_old =
+        request_.side.program != this_lockmark && folder.empty() && !can_stay_running_;
+    throw run_failure(fmt::format(
+        "the {}'s run failed: {}{}", request_.side.name,
+        sentence.empty() ? local::describe_status(status) : sentence,
+        may_be_too_old ? "\n  If with= names a lockmark before 1.0.0, upgrade it." : ""));
   }
   std::filesystem::remove(log_);
   return read_block(folder);

@@ -30,7 +30,6 @@ struct gate_run_request {
   std::filesystem::path runs;              // the parent of the run folder
   std::vector<std::string> arguments;      // more of them
   std::vector<std::string> environment{};  // "NAME=VALUE"
-  bool has_adapter = false;
 };
 
 class private_job;

@@ -19,8 +19,6 @@
 namespace lockmark::cli {
 namespace {
 
-constexpr std::string_view password_variable = "LOCKMARK_GATE_PASSWORD";
-
 // An executable file as an absolute path, which is valid in any folder.
 std::string program_at(const std::string& name, const std::string& path) {
   std::error_code failed;
@@ -118,9 +116,7 @@ gate_side read_side(gate_side common, const std::string& name,
         side.set.push_back(word);
         side.own_set.push_back(word);
       }
-      const std::string shown = config::redacted_argument(word);
-      const char* quote = shown.find(' ') == shown.npos ? "" : "'";
-      side.own += fmt::format("{0}{1}{2}{1}", side.own.empty() ? "" : " ", quote, shown);
+      side.own.push_back(config::redacted_argument(word));
     }
   }
   return side;
@@ -147,33 +143,12 @@ void apply_load_words(gate_side& side, const std::string& clients, config::job j
 std::string side_text(const gate_side& side, const std::string& lock,
                       const resolved_target& where) {
   std::string rest;
-  for (const std::string& word : words_of(side.own)) {
+  for (const std::string& word : side.own) {
     if (!word.starts_with("lock=")) rest += fmt::format(", {}", word);
   }
   const bool has_settings = !local::settings_in(where.local_name).empty();
   return fmt::format("{} on {}{}", lock,
                      has_settings ? "local:" + where.local_name : where.redacted, rest);
-}
-
-open_url without_password(const std::string& url, bool reads_variable) {
-  open_url in_variable{"", fmt::format("LOCKMARK_TARGET={}", url)};
-  if (reads_variable) return in_variable;
-  const auto target = config::parse_target(url);
-  const auto scheme = url.find("://");
-  if (!target || scheme == std::string::npos) return {url, ""};
-  const auto is_secret = [](const auto& parameter) { return names_a_secret(parameter.first); };
-  if (std::ranges::any_of(target->query, is_secret)) return in_variable;
-  const auto begin = scheme + 3;
-  const auto end = std::min(url.find_first_of("/?", begin), url.size());
-  const auto at = url.substr(0, end).rfind('@');
-  const auto colon = url.find(':', begin);
-  if (at == std::string::npos || at < begin || colon > at) return {url, ""};
-  const std::string user = url.substr(begin, colon - begin);
-  const std::string rest = url.substr(at + 1);
-  return {
-      fmt::format("{}{}{}{}{}password-env={}", url.substr(0, begin), user, user.empty() ? "" : "@",
-                  rest, rest.find('?') == rest.npos ? "?" : "&", password_variable),
-      fmt::format("{}={}", password_variable, target->password)};
 }
 
 }  // namespace lockmark::cli

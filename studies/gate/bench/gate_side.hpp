@@ -22,7 +22,7 @@ struct gate_side {
   std::string program;  // a lockmark
   std::string target;   // as the user wrote it
   std::vector<std::string> set;
-  std::string own;                     // this side's own words, redacted, without its target
+  std::vector<std::string> own;        // this side's own words, redacted, without its target
   std::vector<std::string> own_set{};  // the part of `set` that only this side has
 };
 
@@ -43,14 +43,5 @@ std::string side_text(const gate_side& side, const std::string& lock, const reso
 
 // The program of a side without `with=`.
 inline constexpr const char* this_lockmark = "/proc/self/exe";
-
-// A command line can be read by every user of the machine, but an environment only by its owner.
-// So the target goes into LOCKMARK_TARGET. The first release does not read that variable, and gets
-// only the password through one.
-struct open_url {
-  std::string url;       // empty: in the variable
-  std::string variable;  // "NAME=password" for the environment; empty: none
-};
-open_url without_password(const std::string& url, bool reads_variable);
 
 }  // namespace lockmark::cli

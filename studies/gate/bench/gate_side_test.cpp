@@ -1,4 +1,4 @@
-// Parsing a side of the gate; and none of its passwords gets onto a command line.
+// Parsing a side of the gate.
 #include "studies/gate/bench/gate_side.hpp"
 
 #include <gmock/gmock.h>
@@ -68,28 +68,6 @@ TEST(gate_side, that_is_none_is_explained) {
       EXPECT_THAT(e.what(), AllOf(HasSubstr(sentence), Not(HasSubstr("secret"))));
     }
   }
-}
-
-TEST(gate_password, goes_by_a_variable) {
-  const auto expect = [](const char* url, const char* bare, const char* variable) {
-    const open_url o = without_password(url, false);
-    EXPECT_EQ(o.url, bare);
-    EXPECT_EQ(o.variable, variable);
-  };
-  expect("redis://h:1/2", "redis://h:1/2", "");
-  expect("postgres://h?sslpassword=pw", "", "LOCKMARK_TARGET=postgres://h?sslpassword=pw");
-  expect("memory:", "memory:", "");
-  for (const std::string url : {"exec:lock secret", "redis://:pw@h"}) {
-    EXPECT_EQ(without_password(url, true).url, "");
-    EXPECT_EQ(without_password(url, true).variable, "LOCKMARK_TARGET=" + url);
-  }
-  expect("redis://u:p%40ss@h:1/2", "redis://u@h:1/2?password-env=LOCKMARK_GATE_PASSWORD",
-         "LOCKMARK_GATE_PASSWORD=p@ss");
-  expect("redis://:pw@h", "redis://h?password-env=LOCKMARK_GATE_PASSWORD",
-         "LOCKMARK_GATE_PASSWORD=pw");
-  expect("mysql://u:pw@a,b/db?tls=yes",
-         "mysql://u@a,b/db?tls=yes&password-env=LOCKMARK_GATE_PASSWORD",
-         "LOCKMARK_GATE_PASSWORD=pw");
 }
 
 }  // namespace

@@ -30,8 +30,8 @@ side_identity identity_of(const report::recorded_run& run) {
   if (!revision.empty() && revision != "unknown") {
     side.lockmark_version += fmt::format(" ({:.8})", revision);
   }
-  // An older lockmark runs an external client without a fingerprint.
   side.calls_through_pipe = run.durations.pipe.count > 0;
+  // Stored runs of early releases have no fingerprint of an external client.
   const bool is_external = side.calls_through_pipe || !origin.client_version.empty();
   side.is_partial = !client.gaps.empty() || (is_external && client.fingerprint.empty());
   return side;
