@@ -42,6 +42,8 @@ struct wire_message {
   bool is_burst = false;
   // Set if the server grants a session or a lease with this message, which may be background.
   std::optional<duration> session_timeout{};
+  // The name of the key whose hash is in the message. The audit sets it, and framers never do.
+  std::string hashed_key{};
 };
 
 // The start of the names of requests that name no key, and that share a connection with the calls

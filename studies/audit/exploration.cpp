@@ -288,7 +288,7 @@ task<void> record(stage& s, phase in, std::vector<recorded_point>& points) {
 std::string reason_to_skip(const subject& s, phase in) {
   if (s.has(feature::optimistic)) return "an optimistic lock has no holder";
   if (s.in_process) return "there is no TCP connection for the proxy";
-  if (most_holders(s) == 0 && !s.has_writer()) return "the lock admits any number of holders";
+  if (!has_rival(s)) return "the lock admits any number of holders";
   if (is_try(in) && s.cannot_try) return no_try_lock;
   if (in == phase::timeout && s.client.has_no_timeout) return "acquire has no timeout";
   if (in == phase::renew && s.renews_itself && s.expires_late()) return reason_against_takeover(s);

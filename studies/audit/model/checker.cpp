@@ -95,7 +95,7 @@ judgement check_history(const lock_contract& lock, const history& h) {
 
 // Different faults that stop an operation at the same request expose the same bug.
 std::string cause_of(const history& h, const violation& v) {
-  if (v.finding.starts_with(crossed_keys)) return std::string(crossed_keys);
+  if (v.crosses_keys) return std::string(crossed_keys);
   if (v.is_unexplained_overlap) return "exclusion: two clients hold the lock at the same time";
   if (v.broken == rule::recovery && v.is_conclusive)
     return "recovery: crash with " + kind_of_error(uncaught_error_in(v.witness->error));

@@ -59,7 +59,8 @@ struct violation {
   bool is_immediate = false;   // the call went wrong at once, so even one occurrence is no accident
   bool is_conclusive = false;  // an error that no stall can cause, so one occurrence proves it
   bool is_unexplained_overlap = false;
-  std::string clue{};  // see clues_to
+  bool crosses_keys = false;  // the culprit is a call on another key
+  std::string clue{};         // see clues_to
 };
 
 // A report has one note for each topic.

@@ -45,6 +45,7 @@ void blame_other_key(const evidence& e, judgement& found) {
     });
     if (crossing == nullptr) continue;
     v.culprit = crossing;
+    v.crosses_keys = true;
     v.finding = fmt::format("{}: {}", crossed_keys,
                             is_blocked ? "a free lock is refused" : "a held lock is lost");
   }

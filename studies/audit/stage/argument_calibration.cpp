@@ -59,8 +59,7 @@ task<void> try_mixed_leases(stage& s) {
 
 task<void> calibrate_tries(bench& on) {
   subject& lock = on.calibrated();
-  const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
-  if (!lock.is_external || !has_rival || !lock.false_grant.empty()) co_return;
+  if (!lock.is_external || !has_rival(lock) || !lock.false_grant.empty()) co_return;
   if (lock.has(feature::optimistic)) co_return;
   for (const auto check : std::array{try_free_lock, try_held_lock}) {
     bool works = false;

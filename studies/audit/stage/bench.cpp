@@ -198,7 +198,9 @@ task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t 
     made->proxy->annotate = [this, in = made.get()](wire_message& m) {
       if (m.name == keepalive_name && !is_renewing(about_, *in)) m.role = wire_role::background;
       const std::optional<std::uint32_t> key = hashes_.key_in(m, in->acquiring);
-      if (key) m.text += fmt::format("{}{})", hashed_key_note, names_.keys.name(*key));
+      if (!key) return;
+      m.hashed_key = names_.keys.name(*key);
+      m.text += fmt::format(" (for {})", m.hashed_key);
     };
     made->through_proxy = make_driver(*profile.kind, url_through(*made->proxy));
   }

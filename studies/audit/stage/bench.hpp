@@ -26,9 +26,6 @@ inline constexpr std::uint32_t clients_per_large_session = 8;
 // The time allowed for a few round trips on a busy machine.
 inline constexpr duration patience = std::chrono::seconds{15};
 
-// Follows the text of a message that has the hash of a key, and is followed by that key's name.
-inline constexpr std::string_view hashed_key_note = " (for ";
-
 struct session_profile {
   const lock_kind* kind = nullptr;
   duration lease{};

@@ -169,8 +169,8 @@ task<void> try_takeover_by_waiting(bench& on, lifetime shown) {
 
 task<void> calibrate_expiry(bench& on) {
   subject& lock = on.calibrated();
-  const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
-  if (!lock.is_external || lock.in_process || !has_rival || !lock.false_grant.empty()) co_return;
+  if (!lock.is_external || lock.in_process || !has_rival(lock) || !lock.false_grant.empty())
+    co_return;
   if (lock.own_lease > duration{}) co_await verify_declared_lease(on);
   if (lock.expires_late()) co_return;
   expiry_evidence seen = co_await watch_holders(on);

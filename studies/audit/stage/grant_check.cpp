@@ -52,8 +52,7 @@ task<void> check_and_clean_up(bench& on) {
 
 task<void> check_grants(bench& on) {
   const subject& lock = on.about();
-  const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
-  if (!lock.is_external || lock.in_process || !has_rival) co_return;
+  if (!lock.is_external || lock.in_process || !has_rival(lock)) co_return;
   stage s(on);
   const stage::script play = acquire_unanswered;
   co_await s.play(play);

@@ -130,8 +130,7 @@ task<void> log_both(stage& s, duration rtt, request_log& log) {
   const std::shared_ptr<wiretap> wire = tap(first, rtt);
   co_await log_lone_cycle(first, *wire, rtt, log);
   log.is_opaque = wire->is_opaque();
-  const bool has_rival = s.holders() != 0 || s.about().has_writer();
-  if (has_rival && !log.lone.empty() && !log.is_opaque)
+  if (has_rival(s.about()) && !log.lone.empty() && !log.is_opaque)
     co_await log_handoff(first, *wire, rtt, log);
 }
 

@@ -39,9 +39,9 @@ std::vector<std::string> common_prefixes(const names& run) {
           fmt::format("lockmark/{}/", run.run), run.run};
 }
 
-// The words of the form "k17". A hash can look like one, so then only the bench's note counts.
-std::vector<std::string_view> key_names_in(const subject& s, std::string_view text) {
-  if (s.hides_keys) text.remove_prefix(std::min(text.rfind(hashed_key_note), text.size()));
+// The words of the form "k17". A hash can look like one, so then only the hashed key counts.
+std::vector<std::string_view> key_names_in(const subject& s, const wire_message& message) {
+  std::string_view text = s.hides_keys ? message.hashed_key : message.text;
   const auto is_alphanumeric = [](unsigned char c) { return std::isalnum(c) != 0; };
   std::vector<std::string_view> found;
   while (!text.empty()) {
@@ -285,7 +285,7 @@ std::uint32_t stage::key(std::uint32_t number) {
 }
 
 std::optional<std::uint32_t> stage::key_named_in(const wire_message& message) const {
-  const std::vector<std::string_view> named = key_names_in(about(), message.text);
+  const std::vector<std::string_view> named = key_names_in(about(), message);
   for (const auto& [number, in_run] : keys_) {
     const bool is_named = std::ranges::count(named, bench_.run_names().keys.name(in_run)) > 0;
     if (is_named && number != warm_up_key) return number;
@@ -294,7 +294,7 @@ std::optional<std::uint32_t> stage::key_named_in(const wire_message& message) co
 }
 
 bool stage::is_for_other_key(const wire_message& message) const {
-  const std::vector<std::string_view> named = key_names_in(about(), message.text);
+  const std::vector<std::string_view> named = key_names_in(about(), message);
   const auto is_of_run = [](std::string_view name) { return name.size() <= longest_key_name; };
   if (std::ranges::none_of(named, is_of_run) || key_named_in(message)) return false;
   // In a binary protocol, the bytes after a key name may look like more digits.

@@ -128,6 +128,10 @@ option_values options_of(const lock_kind& kind, const option_values& given);
 
 // The number of owners that may hold a key at once, or 0 for any number.
 std::uint32_t most_holders(const subject& s);
+// Whether some client can keep a client of this lock out.
+inline bool has_rival(const subject& s) {
+  return most_holders(s) != 0 || s.has_writer();
+}
 
 // All clients of a case have the same lease and session timeout, as in a deployment.
 enum class pace : std::uint8_t {
