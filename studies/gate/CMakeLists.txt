@@ -10,8 +10,7 @@ lockmark_library(lm_gate OPTIMIZE Og
     evidence/block_log.cpp evidence/candidate_checks.cpp evidence/identity.cpp evidence/metrics.cpp
     evidence/resource_check.cpp evidence/side_changes.cpp evidence/slow_candidate.cpp
     report/exports.cpp report/history.cpp report/outcome.cpp report/outcome_data.cpp
-    report/outcome_reasons.cpp report/outcome_sheet.cpp report/outcome_tables.cpp
-    report/outcome_output.cpp report/prometheus.cpp report/trend.cpp
+    report/outcome_output.cpp report/outcome_tables.cpp report/prometheus.cpp report/trend.cpp
   USES lm_gate_decision lm_runner)
 
 lockmark_test(gate_test

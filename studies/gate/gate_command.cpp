@@ -393,7 +393,8 @@ int run_gate(const context& c, gate_options& g) {
   runner runs(c, g, "gate");
   const std::string job = std::filesystem::path(g.job.empty() ? replay_job : g.job).stem();
   // A dashboard would otherwise go on showing the previous gate.
-  runs.export_conclusion({metrics::add_gate, {{"job", job}, {"invalid", true}}});
+  runs.export_conclusion(
+      {metrics::add_gate, {{"job", job}, {"verdict", "INCONCLUSIVE"}, {"invalid", true}}});
   return runs.conduct("gate " + job, "session", [&] { return compare_sides(c, g, runs); });
 }
 

@@ -25,8 +25,7 @@ constexpr const char* interrupted_text = "the gate was interrupted before it rea
 // The reasons of a gate name whatever kept it from passing, and its notes name the reservations.
 void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
   o.checks.add(checks.obligations());
-  o.baseline_errors = checks.errors().baseline();
-  o.candidate_errors = checks.errors().candidate();
+  o.errors = {checks.errors().baseline(), checks.errors().candidate()};
   o.resources = checks.resources().result();
   if (o.found.how != gate::decision::pass) o.changes = checks.changes().texts();
   if (gate::skipped_timings(o.found)) {

@@ -174,8 +174,8 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   }
   outcome_.started_utc = candidate.run.started_utc;
   outcome_.provenance = candidate.content().at("provenance");
-  outcome_.candidate =
-      side_text(candidate_.what, report::name_of_lock(candidate), *candidate_.where);
+  outcome_.candidate_lock = report::name_of_lock(candidate);
+  outcome_.candidate = side_text(candidate_.what, outcome_.candidate_lock, *candidate_.where);
   if (!plan_.stored.empty()) return begin_with_stored(candidate);
   outcome_.baseline = side_text(baseline_.what, report::name_of_lock(baseline), *baseline_.where);
   session_.emplace(metrics_);
@@ -249,8 +249,7 @@ void gate_bench::add_identities(gate::outcome& o) const {
   const gate::side_identity baseline =
       is_stored ? identity_of_stored(plan_.stored) : known(baseline_);
   const gate::side_identity candidate = known(candidate_);
-  o.baseline_identity = baseline;
-  o.candidate_identity = candidate;
+  o.sides = {baseline, candidate};
   if (o.found.pairs == 0) return;
   const bool setups_differ = is_stored || baseline_.what.target != candidate_.what.target ||
                              gate::jobs_differ(baseline_.job.job, candidate_.job.job);

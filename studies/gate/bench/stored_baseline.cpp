@@ -12,7 +12,7 @@
 #include "harness/output/rows/row.hpp"
 #include "runner/jobs/job_difference.hpp"
 #include "studies/gate/evidence/metrics.hpp"
-#include "studies/gate/evidence/saved_gate.hpp"
+#include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -20,10 +20,10 @@ namespace {
 // A session can contain runs that host noise made INVALID. They are left out.
 std::vector<stored_run> candidate_runs_in(const std::filesystem::path& folder) {
   const auto file = folder / "gate.json";
-  const auto saved = report::parse_result(read_input_file(file, max_result_bytes), file.string(),
-                                          "schema_version", "a gate.json");
+  const gate::outcome saved =
+      gate::read_outcome(read_input_file(file, max_result_bytes), file.string());
   std::vector<stored_run> runs;
-  for (const auto& pair : report::decode_result<gate::saved_gate>(saved, file.string()).runs) {
+  for (const gate::run_pair& pair : saved.runs) {
     if (pair.candidate.empty()) continue;
     report::recorded_run run = report::read_run(folder / pair.candidate);
     if (report::row_of(run).valid) runs.push_back({std::move(run), folder / pair.candidate});

@@ -1,11 +1,13 @@
 // Decides whether one metric has become worse. session.hpp combines the metrics of a session.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <string>
 #include <string_view>
 
+#include "harness/base/fields.hpp"
 #include "studies/gate/decision/hypothesis.hpp"
 
 namespace lockmark::gate {
@@ -41,6 +43,8 @@ struct assessment {
   // A true worsening of this size passes in at most 2.5 % of sessions. Infinite with too few runs.
   double blind_spot = std::numeric_limits<double>::infinity();
   double p_value = 1;  // of the hypothesis "no worse"
+  LOCKMARK_FIELDS(saved_as("worsening", effect), least, most, p_value,
+                  saved_as("smallest_detectable", blind_spot))
 };
 
 // `is_final`: the session has so many pairs that the wider margins apply.
@@ -63,14 +67,12 @@ bool exactly_worse(const metric& m, double difference);
 // In ascending gravity. A warning is a regression that the baseline is too weak to prove.
 enum class decision : std::uint8_t { pass, warning, inconclusive, regression };
 
+constexpr std::array<std::string_view, 4> enum_names(decision /*unused*/) {
+  return {"PASS", "WARNING", "INCONCLUSIVE", "REGRESSION"};
+}
+
 constexpr std::string_view name_of(decision d) {
-  switch (d) {
-    case decision::pass: return "PASS";
-    case decision::warning: return "WARNING";
-    case decision::inconclusive: return "INCONCLUSIVE";
-    case decision::regression: return "REGRESSION";
-  }
-  return "?";
+  return enum_names(d).at(static_cast<std::size_t>(d));
 }
 
 }  // namespace lockmark::gate

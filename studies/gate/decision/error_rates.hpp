@@ -17,6 +17,7 @@ struct error_count {
   std::uint64_t calls = 0;
   std::string top_error{};  // the most common text of the block with the most errors
   std::uint64_t top_error_count = 0;
+  LOCKMARK_FIELDS(failed, calls, or_null(top_error))
 
   void add(const error_count& more);
   double rate() const;

@@ -39,6 +39,7 @@ struct rarity {
   double factor = 1;  // the size of the slowdown
   double share_of_blocks = 1;
   double share_of_processes = 1;
+  LOCKMARK_FIELDS(factor, share_of_blocks, share_of_processes)
 };
 rarity rarity_of(const metric& m, const slow_blocks& slow, std::size_t rounds);
 

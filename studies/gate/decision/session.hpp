@@ -44,6 +44,12 @@ inline constexpr double disturbance_level = 0.01;
 // Only the first pair always begins with the baseline, which shows how long a block should take.
 std::string order_of_sides(std::uint64_t seed, std::size_t pairs);
 
+template <class T>
+struct both_sides {
+  T baseline{}, candidate{};
+  LOCKMARK_FIELDS(baseline, candidate)
+};
+
 // The reported result of a metric. The two bounds of `shown` hold together with 95 %.
 struct finding {
   metric of;
@@ -58,10 +64,15 @@ struct finding {
   bool is_cut_short = false;     // undecided, because something else ended the session
   std::optional<rarity> missed;  // of a pooled metric
   // The percentile falls among attempts that failed, so the side's value is only a bound.
-  bool baseline_not_granted = false;
-  bool candidate_not_granted = false;
+  both_sides<bool> not_granted;
   bool may_be_larger = false;  // the change is only a lower bound
   double margin = 0;           // a PASS has to rule out this worsening; 0 if no interval decides
+  LOCKMARK_FIELDS(of.name, saved_as("verdict", required(how)), or_null(why), of.exact,
+                  of.higher_is_better, of.tolerated, required(baseline), required(candidate),
+                  not_granted, pairs, suspicious, saved_as("assessment", shown),
+                  saved_as("change_known", is_change_known),
+                  saved_as("stopped_early", is_cut_short),
+                  saved_as("is_lower_bound", may_be_larger), margin, saved_as("could_miss", missed))
 };
 
 struct conclusion {

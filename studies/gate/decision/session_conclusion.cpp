@@ -109,16 +109,16 @@ void report_observed_times(finding& f, std::size_t index, const samples& all) {
   const auto least = [](const std::vector<value_doubt>& blocks) {
     return std::max(1.0, std::ranges::min(blocks, {}, &value_doubt::observed).observed.value_or(0));
   };
-  f.baseline_not_granted = !of_baseline.empty();
-  f.candidate_not_granted = !of_candidate.empty();
-  if (f.baseline_not_granted) f.baseline = least(of_baseline);
-  if (f.candidate_not_granted) f.candidate = least(of_candidate);
+  f.not_granted.baseline = !of_baseline.empty();
+  f.not_granted.candidate = !of_candidate.empty();
+  if (f.not_granted.baseline) f.baseline = least(of_baseline);
+  if (f.not_granted.candidate) f.candidate = least(of_candidate);
   f.is_change_known = false;
   f.shown = {.p_value = f.shown.p_value};
-  if (f.baseline_not_granted != f.candidate_not_granted) {
-    f.shown.effect = f.candidate_not_granted ? HUGE_VAL : -1;
+  if (f.not_granted.baseline != f.not_granted.candidate) {
+    f.shown.effect = f.not_granted.candidate ? HUGE_VAL : -1;
   }
-  if (f.candidate_not_granted && (f.how == decision::regression || f.how == decision::warning)) {
+  if (f.not_granted.candidate && (f.how == decision::regression || f.how == decision::warning)) {
     f.why = "worse, because a candidate run " + of_candidate.front().why;
   }
 }
@@ -320,7 +320,7 @@ void session::explain_early_stop(conclusion& c) const {
   if (large_effect_) {
     const metric& m = metrics_[*large_effect_];
     const auto has_no_factor = [&m](const finding& f) {
-      return f.of.name == m.name && f.candidate_not_granted;
+      return f.of.name == m.name && f.not_granted.candidate;
     };
     const std::string factor = report::times_text(gap_between_sides(m, *large_effect_, all_));
     c.add_method_note(fmt::format(

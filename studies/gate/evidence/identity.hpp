@@ -19,6 +19,9 @@ struct side_identity {
   bool is_partial = false;  // some code that ran is not covered by the fingerprints
   // An external client got a request for each call. This is not saved with a gate's result.
   bool calls_through_pipe = false;
+  LOCKMARK_FIELDS(or_null(client_fingerprint), or_null(binary_fingerprint),
+                  saved_as("partial", is_partial), or_null(lockmark_version),
+                  or_null(server_version), or_null(client_version))
 
   bool operator==(const side_identity&) const = default;
 };

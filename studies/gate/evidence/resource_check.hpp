@@ -27,12 +27,14 @@ struct resource_comparison {
   struct use {
     std::int64_t peak = 0;    // the highest level of any process
     std::int64_t growth = 0;  // during the blocks after each process's first, summed
+    LOCKMARK_FIELDS(peak, growth)
   };
   std::string name;
   use baseline{};
   use candidate{};
   decision how = decision::pass;
   std::string why{};  // empty for a pass
+  LOCKMARK_FIELDS(name, baseline, candidate, saved_as("verdict", required(how)), or_null(why))
 };
 
 class resource_check {

@@ -28,11 +28,7 @@ bool is_latency(const metric& m) {
   return m.name.ends_with("_p50") || m.name.ends_with("_p99") || m.name == "recovery";
 }
 
-// Bencher rejects a parameter of more than 64 bytes.
-std::string bencher_lock_parameter(const outcome& o) {
-  constexpr std::size_t longest = 64;
-  return std::string(leading_bytes(o.candidate, std::min(o.candidate.find(" on "), longest)));
-}
+constexpr std::size_t longest_bencher_parameter = 64;  // bytes
 
 }  // namespace
 
@@ -48,14 +44,14 @@ std::string otava_csv(const std::vector<history_record>& history) {
   csv += "\n";
   const auto add_values = [&csv](const history_record& r, std::span<const metric> some) {
     for (const metric& m : some) {
-      const auto found = r.candidate_values.find(m.name);
-      csv += "," + (found == r.candidate_values.end() ? "nan" : ordered_json(found->second).dump());
+      const std::optional<double> value = value_in(r.candidate_values, m.name);
+      csv += "," + (value ? ordered_json(*value).dump() : "nan");
     }
   };
   for (const history_record& r : history) {
     if (r.time.empty() || r.candidate_values.empty()) continue;
     csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
-                       otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
+                       otava_field(r.job), otava_field(r.candidate), name_of(r.verdict));
     add_values(r, before);
     const report::provenance& p = r.origin;
     for (const std::string& fact :
@@ -71,13 +67,13 @@ std::string otava_csv(const std::vector<history_record>& history) {
 std::string benchmark_action_json(const outcome& o) {
   ordered_json all = ordered_json::array();
   for (const finding& f : o.found.metrics) {
-    if (f.candidate_not_granted) continue;
+    if (f.not_granted.candidate) continue;
     ordered_json entry{
         {"name", o.job + "/" + f.of.name},
         {"unit", is_latency(f.of) ? "ns" : "per grant"},
         {"value", f.candidate},
         {"extra", fmt::format("{}; baseline {}, candidate {}", name_of(f.how),
-                              value_text(f.of.name, f.baseline, f.baseline_not_granted),
+                              value_text(f.of.name, f.baseline, f.not_granted.baseline),
                               value_text(f.of.name, f.candidate))}};
     if (f.of.higher_is_better) {
       const bool is_rate = typical_name(f.of.name) == "throughput";
@@ -92,7 +88,7 @@ std::string benchmark_action_json(const outcome& o) {
 std::string bencher_json(const outcome& o, int version) {
   ordered_json all = ordered_json::object();
   for (const finding& f : o.found.metrics) {
-    if (f.candidate_not_granted) continue;
+    if (f.not_granted.candidate) continue;
     // Bencher has `latency` in nanoseconds and `throughput` built in, and creates other measures.
     std::string measure = is_latency(f.of) ? "latency" : f.of.name;
     std::ranges::replace(measure, '_', '-');
@@ -102,7 +98,8 @@ std::string bencher_json(const outcome& o, int version) {
     if (version == 0) {
       benchmark = std::move(measures);
     } else {
-      benchmark[0]["parameters"]["lock"] = bencher_lock_parameter(o);
+      benchmark[0]["parameters"]["lock"] =
+          leading_bytes(o.candidate_lock, longest_bencher_parameter);
       benchmark[0]["measures"] = std::move(measures);
     }
   }

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "harness/base/lists.hpp"
-#include "harness/output/data/record.hpp"
+#include "harness/base/strings.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
@@ -15,66 +14,67 @@ using nlohmann::ordered_json;
 constexpr double largest_history_value = 1e18;
 constexpr double smallest_history_value = 1e-9;
 
-using metric_values = std::map<std::string, stored::number>;
-
-struct saved_line {
-  std::optional<std::string> time;
-  std::string commit, job, candidate, verdict, grade;
-  metric_values baseline_values, worsening;
-  std::optional<metric_values> candidate_values;
-  bool invalid = false;
-  LOCKMARK_FIELDS(time, commit, job, candidate, verdict, grade, baseline_values, worsening,
-                  candidate_values, invalid)
-};
-
-std::map<std::string, double> usable_values(const metric_values& saved) {
-  std::map<std::string, double> values;
-  for (const metric& m : known_metrics(true)) {
-    const double value = found_in(saved, m.name).value_or(0);
-    if (value > smallest_history_value && value < largest_history_value) values[m.name] = value;
+// A history shows only the metrics that every job can have.
+void drop_unusable_values(history_record& r) {
+  static const std::vector<metric> known = known_metrics(true);
+  const auto is_usable = [](const std::string& name, double value, double largest) {
+    return std::ranges::contains(known, name, &metric::name) && value > smallest_history_value &&
+           value < largest;
+  };
+  for (auto* values : {&r.baseline_values, &r.candidate_values}) {
+    std::erase_if(*values, [&](const auto& one) {
+      return !is_usable(one.first, one.second, largest_history_value);
+    });
   }
-  return values;
-}
-
-std::map<std::string, double> changes_in(const metric_values& worsening) {
-  std::map<std::string, double> changes;
-  for (const metric& m : known_metrics(true)) {
-    const double value = found_in(worsening, m.name).value_or(-1);
-    if (1 + value > smallest_history_value && 1 + value < 1 / smallest_history_value)
-      changes[m.name] = change_of(m, value);
-  }
-  return changes;
+  std::erase_if(r.worsening, [&](const auto& one) {
+    return !is_usable(one.first, 1 + one.second.value_or(-1), 1 / smallest_history_value);
+  });
 }
 
 }  // namespace
 
+std::optional<double> history_record::paired_change(const std::string& metric) const {
+  for (const auto& [name, effect] : worsening) {
+    const std::optional<gate::metric> known = name == metric ? metric_named(name) : std::nullopt;
+    if (known && effect) return change_of(*known, *effect);
+  }
+  return std::nullopt;
+}
+
+std::optional<double> value_in(const stored::named<double>& values, const std::string& metric) {
+  const auto found = std::ranges::find(values, metric, &std::pair<std::string, double>::first);
+  return found == values.end() ? std::nullopt : std::optional(found->second);
+}
+
 std::string history_line(const outcome& o) {
   const verdicts::verdict v = verdicts::conclude(ledger_of(o));
-  const auto origin = stored::decode<stored::provenance_section>(o.provenance);
-  ordered_json line{{"time", o.started_utc},
-                    {"commit", report::text_or_null(o.commit)},
-                    {"lockmark_commit", report::text_or_null(origin.git_revision)},
-                    {"job", o.job},
-                    {"baseline", o.baseline},
-                    {"candidate", o.candidate},
-                    {"verdict", verdict_of(o, v)},
-                    {"seed", o.seed},
-                    {"order", o.order},
-                    {"pairs", o.found.pairs},
-                    {"violations", o.found.violations},
-                    {"baseline_values", ordered_json::object()},
-                    {"candidate_values", ordered_json::object()},
-                    {"worsening", ordered_json::object()},
-                    {"host", report::text_or_null(origin.host.name)}};
-  report::set_fields(report::provenance_fields(provenance_of(o)), line);
-  report::set_fields(identity_fields(o), line);
-  line["invalid"] = o.is_invalid;
-  line["grade"] = name_of(v.is());
-  line.erase("started_utc");  // the same as "time"
+  const auto section = stored::decode<stored::provenance_section>(o.provenance);
+  history_record r{.time = o.started_utc,
+                   .commit = o.commit,
+                   .lockmark_commit = section.git_revision,
+                   .job = o.job,
+                   .baseline = o.baseline,
+                   .candidate = o.candidate,
+                   .verdict = decision_of(o, v),
+                   .seed = o.seed,
+                   .order = o.order,
+                   .pairs = o.found.pairs,
+                   .violations = o.found.violations,
+                   .host = section.host.name,
+                   .origin = provenance_of(o),
+                   .invalid = o.is_invalid,
+                   .grade = std::string(name_of(v.is()))};
   for (const finding& f : o.found.metrics) {
-    if (!f.baseline_not_granted) line["baseline_values"][f.of.name] = f.baseline;
-    if (!f.candidate_not_granted) line["candidate_values"][f.of.name] = f.candidate;
-    if (f.is_change_known) line["worsening"][f.of.name] = f.shown.effect;
+    if (!f.not_granted.baseline) r.baseline_values.emplace_back(f.of.name, f.baseline);
+    if (!f.not_granted.candidate) r.candidate_values.emplace_back(f.of.name, f.candidate);
+    if (f.is_change_known) r.worsening.emplace_back(f.of.name, f.shown.effect);
+  }
+  // The fingerprints, which only other programs read, come before `invalid`.
+  const ordered_json fields = stored::encode(r);
+  ordered_json line;
+  for (const auto& [name, value] : fields.items()) {
+    if (name == "invalid") report::set_fields(identity_fields(o), line);
+    line[name] = value;
   }
   return line.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
@@ -84,18 +84,15 @@ std::vector<history_record> parse_history(std::string_view text) {
   const auto is_shallow = [](int depth, ordered_json::parse_event_t /*event*/,
                              ordered_json& /*value*/) { return depth < 4; };
   std::vector<history_record> records;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const auto line = ordered_json::parse(text.substr(0, end), is_shallow, false);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const auto s = stored::decode_usable<saved_line>(line);
-    if (!s.time || !s.candidate_values) continue;
-    records.push_back({*s.time, s.commit, s.job, s.candidate, s.verdict,
-                       usable_values(s.baseline_values), usable_values(*s.candidate_values),
-                       stored::decode_usable<report::provenance>(line), changes_in(s.worsening),
-                       s.invalid});
-    records.back().has_reservations = s.grade == "qualified";
-    records.back().origin.started_utc = *s.time;
+  for (const std::string_view one : split(text, '\n')) {
+    const auto line = ordered_json::parse(one, is_shallow, false);
+    const bool is_record = stored::member_of(line, "time").is_string() &&
+                           stored::member_of(line, "candidate_values").is_object();
+    if (!is_record) continue;
+    history_record& r = records.emplace_back(stored::decode_usable<history_record>(line));
+    r.origin.started_utc = r.time;
+    r.lock = r.candidate.substr(0, r.candidate.find(" on "));
+    drop_unusable_values(r);
   }
   return records;
 }

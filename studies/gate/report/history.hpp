@@ -1,7 +1,7 @@
 // The file of `gate --history`: one line of JSON per session.
 #pragma once
 
-#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,21 +10,33 @@
 
 namespace lockmark::gate {
 
+// One line. Older lines lack some of the fields.
 struct history_record {
-  std::string time;
-  std::string commit;
-  std::string job;
-  std::string candidate;
-  std::string verdict;
+  std::string time, commit, lockmark_commit, job, baseline, candidate;
+  decision verdict = decision::inconclusive;
+  std::uint64_t seed = 0;
+  std::string order;
+  std::uint64_t pairs = 0, violations = 0;
   // By metric, in nanoseconds, grants per second, shares or counts. All are positive.
-  std::map<std::string, double> baseline_values;
-  std::map<std::string, double> candidate_values;
-  report::provenance origin{};  // older records have only the time
-  // By metric, the relative change from baseline to candidate within the pairs, if it is known.
-  std::map<std::string, double> paired_changes{};
-  bool is_invalid = false;
-  bool has_reservations = false;
+  stored::named<double> baseline_values{}, candidate_values{};
+  stored::named<stored::number> worsening{};  // by metric, within the pairs
+  std::string host;
+  report::provenance origin{};
+  bool invalid = false;
+  std::string grade;
+  // The start of `candidate`, without a port or path that differs in every session. Not saved.
+  std::string lock{};
+
+  LOCKMARK_FIELDS(time, or_null(commit), or_null(lockmark_commit), job, baseline, candidate,
+                  verdict, seed, order, pairs, violations, baseline_values, candidate_values,
+                  worsening, or_null(host), or_null(origin.cpu), or_null(origin.server_version),
+                  or_null(origin.client_version), or_null(origin.lockmark_version), invalid, grade)
+
+  // The relative change from the baseline to the candidate, if it is known.
+  std::optional<double> paired_change(const std::string& metric) const;
 };
+
+std::optional<double> value_in(const stored::named<double>& values, const std::string& metric);
 
 // Ends with a line break.
 std::string history_line(const outcome& o);

@@ -21,6 +21,7 @@ outcome session_with(const std::string& commit, const std::map<std::string, doub
   o.job = "contended";
   o.commit = commit;
   o.candidate = "exec/lock on redis://127.0.0.1:6380";
+  o.candidate_lock = "exec/lock";
   o.started_utc = "2026-11-21T10:00:00Z";
   o.provenance = {{"git_revision", "of-lockmark"}};
   for (const auto& [name, value] : values) {
@@ -51,7 +52,7 @@ TEST(gate_history, keeps_its_records_among_damaged_lines) {
     const auto records = parse_history(text + line);
     ASSERT_FALSE(records.empty());
     EXPECT_EQ(records.back().commit, "a\n\"b");
-    EXPECT_EQ(records.back().candidate_values.at("acquire_p50"), value);
+    EXPECT_EQ(value_in(records.back().candidate_values, "acquire_p50"), value);
     EXPECT_THAT(report::render(output_of(records), "text"), HasSubstr("\np50 "));
   }
 }
@@ -91,7 +92,7 @@ TEST(gate_exports, give_bencher_version_1_the_lock_as_a_parameter) {
   EXPECT_EQ(nlohmann::json::parse(bencher_json(o, 1)), nlohmann::json::parse(R"({
       "contended/acquire_p50": [{"parameters": {"lock": "exec/lock"},
                                  "measures": {"latency": {"value": 5e4}}}]})"));
-  o.candidate = std::string(63, 'x') + "é on memory:";
+  o.candidate_lock = std::string(63, 'x') + "é";
   EXPECT_THAT(bencher_json(o, 1), HasSubstr('"' + std::string(63, 'x') + '"'));
 }
 

@@ -41,14 +41,14 @@ verdicts::verdict verdict_of_metric(const finding& f, bool only_warns) {
   return verdicts::conclude(ledger_of(warns ? decision::warning : f.how, f.pairs, f.why));
 }
 
-std::string verdict_of(const outcome& o, const verdicts::verdict& v) {
-  if (v.is() == verdicts::grade::fail) return "REGRESSION";
-  if (v.exit_status() != 0) return "INCONCLUSIVE";
-  return o.found.how == decision::pass ? "PASS" : "WARNING";
+decision decision_of(const outcome& o, const verdicts::verdict& v) {
+  if (v.is() == verdicts::grade::fail) return decision::regression;
+  if (v.exit_status() != 0) return decision::inconclusive;
+  return o.found.how == decision::pass ? decision::pass : decision::warning;
 }
 
 std::string unresolved_text(const outcome& o) {
-  if (verdict_of(o, verdicts::conclude(ledger_of(o))) != "PASS") return "";
+  if (decision_of(o, verdicts::conclude(ledger_of(o))) != decision::pass) return "";
   std::vector<std::string> sizes;
   for (const finding& f : o.found.metrics) {
     const assessment& a = f.shown;

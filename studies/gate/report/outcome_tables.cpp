@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
 
 #include "harness/base/strings.hpp"
 #include "harness/output/text/text.hpp"
@@ -51,21 +50,10 @@ std::string bounds_text(const finding& f, const conclusion& c) {
 
 std::string blind_spot_text(const finding& f, const conclusion& c) {
   if (f.missed) return f.how == decision::pass ? "see below" : "n/a";
-  if (f.baseline_not_granted || f.candidate_not_granted) return "n/a";
+  if (f.not_granted.baseline || f.not_granted.candidate) return "n/a";
   if (!std::isfinite(f.shown.blind_spot)) return f.shown.least > -1 ? "n/a" : too_few(c);
   return change_text(f.of, f.shown.blind_spot);
 }
-
-struct change_row {
-  std::string label;
-  std::string baseline;
-  std::string candidate;
-  std::string change;
-  decision how = decision::inconclusive;
-  report::sheet_cell verdict{};
-  std::string bounds{};
-  std::optional<report::cell_interval> interval{};
-};
 
 report::sheet_cell decision_cell(decision how) {
   const std::string word(name_of(how));
@@ -96,95 +84,63 @@ double candidate_without_drift(const finding& f) {
   return is_estimated && std::isfinite(value) ? value : f.candidate;
 }
 
-change_row metric_row(const finding& f, const outcome& o) {
-  change_row row{label_of(f.of.name),
-                 value_text(f.of.name, f.baseline, f.baseline_not_granted),
-                 value_text(f.of.name, candidate_without_drift(f), f.candidate_not_granted),
-                 "n/a",
-                 f.how,
-                 decision_cell(f.how),
-                 bounds_text(f, o.found)};
-  row.verdict.shade = report::tone_of(verdict_of_metric(f, o.only_warns));
-  if (f.is_cut_short) row.verdict.text = "stopped early";
-  if (f.is_change_known) {
-    row.change = change_text(f.of, f.shown.effect);
-    row.interval = in_tolerances(f);
-  }
-  return row;
+// A summary keeps the rows with the gravest decisions.
+std::size_t rank_of(decision how) {
+  return static_cast<std::size_t>(decision::regression) - static_cast<std::size_t>(how);
 }
 
-change_row error_row(const outcome& o) {
+void add_row(decision how, std::vector<report::sheet_cell> cells, report::sheet_table& to) {
+  to.rows.push_back(std::move(cells));
+  to.row_ranks.push_back(rank_of(how));
+}
+
+void add_metric_row(const finding& f, const outcome& o, report::sheet_table& to) {
+  report::sheet_cell verdict = decision_cell(f.how);
+  verdict.shade = report::tone_of(verdict_of_metric(f, o.only_warns));
+  if (f.is_cut_short) verdict.text = "stopped early";
+  report::sheet_cell bounds{bounds_text(f, o.found), verdict.shade};
+  if (f.is_change_known) bounds.interval = in_tolerances(f);
+  add_row(f.how,
+          {{label_of(f.of.name)},
+           {value_text(f.of.name, f.baseline, f.not_granted.baseline)},
+           {value_text(f.of.name, candidate_without_drift(f), f.not_granted.candidate)},
+           {f.is_change_known ? change_text(f.of, f.shown.effect) : "n/a"},
+           bounds,
+           verdict},
+          to);
+}
+
+void add_error_row(const outcome& o, report::sheet_table& to) {
   const verdicts::ledger of_rate =
       o.checks.where([](const auto& one) { return one.subject == "error_rate"; });
   decision how = of_rate.all().empty() ? decision::pass : decision::inconclusive;
   if (of_rate.has(verdicts::kind::no_regression, verdicts::state::refuted))
     how = decision::regression;
-  return {"error rate",
-          report::share_text(o.baseline_errors.rate()),
-          report::share_text(o.candidate_errors.rate()),
-          "",
-          how,
-          decision_cell(how)};
+  add_row(how,
+          {{"error rate"},
+           {report::share_text(o.errors.baseline.rate())},
+           {report::share_text(o.errors.candidate.rate())},
+           {""},
+           {""},
+           decision_cell(how)},
+          to);
 }
 
-change_row resource_row(const resource_comparison& r) {
+void add_resource_row(const resource_comparison& r, report::sheet_table& to) {
   const std::int64_t more = r.candidate.peak - r.baseline.peak;
-  return {"peak " + r.name,
-          with_separators(std::to_string(r.baseline.peak)),
-          with_separators(std::to_string(r.candidate.peak)),
-          (more > 0 ? "+" : "") + with_separators(std::to_string(more)),
-          r.how,
-          decision_cell(r.how)};
+  add_row(r.how,
+          {{"peak " + r.name},
+           {with_separators(std::to_string(r.baseline.peak))},
+           {with_separators(std::to_string(r.candidate.peak))},
+           {(more > 0 ? "+" : "") + with_separators(std::to_string(more))},
+           {""},
+           decision_cell(r.how)},
+          to);
 }
 
-std::vector<change_row> change_rows(const outcome& o, bool is_brief) {
-  std::vector<change_row> rows;
-  for (const finding& f : o.found.metrics) {
-    if (!f.is_cut_short || !skipped_timings(o.found)) rows.push_back(metric_row(f, o));
-  }
-  if (o.found.metrics.empty()) return rows;
-  if (o.baseline_errors.failed + o.candidate_errors.failed > 0) rows.push_back(error_row(o));
-  for (const resource_comparison& r : o.resources) {
-    if (is_brief && r.how == decision::pass) continue;
-    if (r.baseline.peak + r.candidate.peak > 0) rows.push_back(resource_row(r));
-  }
-  return rows;
-}
-
-report::sheet_table table_of_changes(const std::vector<change_row>& rows) {
-  report::sheet_table table{"",
-                            {{"", "metric", false},
-                             {"", "baseline"},
-                             {"", "candidate"},
-                             {"", "change"},
-                             {"", "verdict", false}}};
-  for (const change_row& r : rows) {
-    table.rows.push_back({{r.label}, {r.baseline}, {r.candidate}, {r.change}, r.verdict});
-  }
-  return table;
-}
-
-void add_before_verdict(const char* name, const std::vector<change_row>& rows,
-                        const std::function<report::sheet_cell(const change_row&)>& cell_of,
-                        report::sheet_table& to) {
-  to.columns.insert(to.columns.end() - 1, {"", name, false});
-  for (std::size_t r = 0; r < rows.size(); ++r)
-    to.rows[r].insert(to.rows[r].end() - 1, cell_of(rows[r]));
-}
-
-// 0 if no plot fits beside the table.
-std::size_t plot_width_beside(const report::sheet_table& table, std::size_t width) {
-  constexpr std::size_t gap = 2;
-  constexpr std::size_t narrowest = 9;
-  constexpr std::size_t widest = 25;
-  std::size_t used = 0;
-  for (std::size_t c = 0; c < table.columns.size(); ++c) {
-    std::size_t needed = table.columns[c].name.size();
-    for (const auto& row : table.rows)
-      needed = std::max(needed, report::display_width(row[c].text));
-    used += needed + gap;
-  }
-  return used + narrowest > width ? 0 : std::min(widest, width - used);
+std::string omitted_metrics_text(const std::vector<std::size_t>& ranks) {
+  return counted(ranks.size(), "more metric") +
+         (ranks.front() == rank_of(decision::pass) ? " passed." : ": see --verbose.");
 }
 
 }  // namespace
@@ -197,40 +153,33 @@ bool skipped_timings(const conclusion& c) {
          std::ranges::none_of(c.metrics, is_decided_timing);
 }
 
-report::sheet_table changes_table(const outcome& o, report::medium made_for) {
-  const std::vector<change_row> rows = change_rows(o, false);
-  report::sheet_table table = table_of_changes(rows);
-  const auto interval_cell = [made_for](const change_row& r) {
-    if (made_for != report::medium::html) return report::sheet_cell{r.bounds};
-    return report::sheet_cell{.text = r.bounds, .shade = r.verdict.shade, .interval = r.interval};
-  };
-  add_before_verdict("95 % interval", rows, interval_cell, table);
-  return table;
-}
-
-report::sheet_section brief_changes(const outcome& o, std::size_t width, std::size_t most_rows) {
-  std::vector<change_row> rows = change_rows(o, true);
-  if (rows.empty()) return {};
-  std::string rest;
-  if (rows.size() > most_rows) {
-    std::ranges::stable_sort(rows, std::greater{}, &change_row::how);
-    rest = counted(rows.size() - most_rows, "more metric") +
-           (rows[most_rows].how == decision::pass ? " passed." : ": see --verbose.");
-    rows.resize(most_rows);
+void add_changes(const outcome& o, report::sheet_section& to, bool lists_all_resources) {
+  constexpr std::size_t fewest_rows = 3;
+  if (o.found.metrics.empty()) return;
+  const bool has_timings = !skipped_timings(o.found);
+  report::sheet_table table{"",
+                            {{"", "metric", false},
+                             {"", "baseline"},
+                             {"", "candidate"},
+                             {"", "change"},
+                             {.group = "",
+                              .name = "95 % interval",
+                              .is_number = false,
+                              .in = has_timings ? report::medium::all : report::medium::full,
+                              .is_plot = true},
+                             {"", "verdict", false}}};
+  for (const finding& f : o.found.metrics) {
+    if (has_timings || !f.is_cut_short) add_metric_row(f, o, table);
   }
-  report::sheet_table table = table_of_changes(rows);
-  const std::size_t plot_width = skipped_timings(o.found) ? 0 : plot_width_beside(table, width);
-  const auto plot_cell = [plot_width](const change_row& r) {
-    return report::sheet_cell{r.interval ? report::interval_plot(*r.interval, plot_width) : "",
-                              r.verdict.shade};
-  };
-  if (plot_width > 0) add_before_verdict("", rows, plot_cell, table);
-  report::sheet_section section;
-  section.add_table(std::move(table));
-  if (plot_width > 0)
-    section.add({"-o- 95 % interval   | no change   : tolerance   ] a PASS rules out worse"});
-  if (!rest.empty()) section.add({rest});
-  return section;
+  if (o.errors.baseline.failed + o.errors.candidate.failed > 0) add_error_row(o, table);
+  for (const resource_comparison& r : o.resources) {
+    const bool is_listed = lists_all_resources || r.how != decision::pass;
+    if (is_listed && r.baseline.peak + r.candidate.peak > 0) add_resource_row(r, table);
+  }
+  if (table.rows.empty()) return;
+  to.add_table(
+      std::move(table),
+      {.level = report::priority::shortened, .fewest = fewest_rows, .note = omitted_metrics_text});
 }
 
 report::sheet_table statistics_table(const conclusion& c) {
@@ -243,8 +192,8 @@ report::sheet_table statistics_table(const conclusion& c) {
                              {"", "detectable"}}};
   for (const finding& f : c.metrics) {
     table.rows.push_back({{label_of(f.of.name)},
-                          {value_text(f.of.name, f.baseline, f.baseline_not_granted)},
-                          {value_text(f.of.name, f.candidate, f.candidate_not_granted)},
+                          {value_text(f.of.name, f.baseline, f.not_granted.baseline)},
+                          {value_text(f.of.name, f.candidate, f.not_granted.candidate)},
                           {bounds_text(f, c)},
                           {fmt::format("{:g} %", 100 * f.of.tolerated)},
                           {blind_spot_text(f, c)}});

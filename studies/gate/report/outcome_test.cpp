@@ -56,8 +56,8 @@ outcome made(double commands = 2) {
   o.order = "bc";
   o.provenance = {{"git_revision", "abc123"}, {"host", {{"name", "ci, 1"}}}};
   o.found = s.conclude();
-  o.baseline_identity = {"c11e0701d", "b1a2", "0.1.0", "Redis 6.2.1"};
-  o.candidate_identity = {"c11e07e2", "b1a2", "0.1.0", "Redis 7.0.15"};
+  o.sides.baseline = {"c11e0701d", "b1a2", "0.1.0", "Redis 6.2.1"};
+  o.sides.candidate = {"c11e07e2", "b1a2", "0.1.0", "Redis 7.0.15"};
   return o;
 }
 
@@ -152,9 +152,9 @@ TEST(gate_output, is_the_same_after_it_was_saved) {
     o.started_utc = "2026-11-21T10:00:00Z";
     o.provenance = report::sample_origin().at("provenance");
     const report::provenance origin = provenance_of(o);
-    if (o.candidate_identity) {
-      o.candidate_identity->server_version = origin.server_version;
-      o.candidate_identity->client_version = origin.client_version;
+    if (o.sides.candidate) {
+      o.sides.candidate->server_version = origin.server_version;
+      o.sides.candidate->client_version = origin.client_version;
     }
     outcome read = read_outcome(report::render(output_of(o), "json"), "gate.json");
     read.saved_json.clear();
@@ -212,6 +212,13 @@ TEST(gate_output, reads_the_files_of_every_release) {
   EXPECT_GE(files, 2);
 }
 
+TEST(gate_output, reads_a_worsening_that_was_infinite) {
+  outcome o = made();
+  o.found.metrics[0].shown.effect = HUGE_VAL;
+  const outcome read = read_outcome(saved_outcome(o).dump(), "gate.json");
+  EXPECT_EQ(read.found.metrics[0].shown.effect, HUGE_VAL);
+}
+
 TEST(gate_output, survives_a_damaged_file) {
   report::expect_survives_damage(
       report::render(output_of(made(3)), "json"),
@@ -248,7 +255,7 @@ TEST(gate_brief, ends_with_the_verdict_and_its_cause) {
       one_screen_of(made(3)),
       AllOf(Not(HasSubstr("p99")),
             testing::EndsWith(
-                "\nREGRESSION: 3 commands per lock, up from 2. Timings were not compared.\n")));
+                "\nREGRESSION: 3 commands per lock, up from 2.\nTimings were not compared.\n")));
   block slow;
   slow.values = {106e6, 1};
   EXPECT_THAT(one_screen_of(against_one_millisecond(slow)),
@@ -261,7 +268,7 @@ TEST(gate_brief, names_the_error_of_failing_acquires) {
   failing.doubts.resize(2);
   failing.doubts[0].may_be_worse = true;
   outcome o = against_one_millisecond(failing);
-  o.candidate_errors = {30, 1970, "RuntimeError: pool exhausted"};
+  o.errors.candidate = {30, 1970, "RuntimeError: pool exhausted"};
   EXPECT_THAT(one_screen_of(o),
               testing::EndsWith(
                   "REGRESSION: 3.0 % of the acquires now fail: RuntimeError: pool exhausted.\n"));
@@ -277,7 +284,7 @@ TEST(gate_brief, keeps_the_worst_of_many_metrics) {
   o.found.metrics.push_back(open);
   o.found.reasons = {"pay.acquire_p99: results vary"};
   EXPECT_THAT(one_screen_of(o),
-              AllOf(HasSubstr("verdict\npay.p99 "), HasSubstr("27 more metrics passed"),
+              AllOf(HasSubstr("\npay.p99 "), HasSubstr("27 more metrics passed"),
                     testing::EndsWith("\nINCONCLUSIVE: pay.p99: results vary.\n")));
 }
 

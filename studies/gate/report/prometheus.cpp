@@ -3,25 +3,26 @@
 #include <cmath>
 
 #include "studies/gate/evidence/metrics.hpp"
-#include "studies/gate/evidence/saved_gate.hpp"
+#include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::metrics {
 namespace {
 
-std::ptrdiff_t gate_code(const std::string& verdict) {
-  return code_of(verdict, {"PASS", "WARNING", "INCONCLUSIVE", "INVALID", "REGRESSION"});
+std::ptrdiff_t gate_code(gate::decision how, bool is_invalid = false) {
+  return code_of(std::string(is_invalid ? "INVALID" : name_of(how)),
+                 {"PASS", "WARNING", "INCONCLUSIVE", "INVALID", "REGRESSION"});
 }
 
-void add_change(const gate::saved_metric& found, family_builder& out) {
-  const std::string& name = found.name;
-  const gate::metric metric{name, found.higher_is_better};
-  const double worsening = found.assessment.worsening;
+void add_change(const gate::finding& found, family_builder& out) {
+  const gate::metric& metric = found.of;
+  const std::string& name = metric.name;
+  const double worsening = found.shown.effect;
   out.gauge("lockmark_gate_worsening_ratio",
             "Estimated worsening of a metric. A positive value is worse for every metric.");
   out.add({{"metric", name}}, worsening);
 
-  const double least = found.exact ? worsening : found.assessment.least;
-  const double most = found.exact ? worsening : found.assessment.most;
+  const double least = metric.exact ? worsening : found.shown.least;
+  const double most = metric.exact ? worsening : found.shown.most;
   const double open_end = metric.higher_is_better ? -infinity : infinity;
   const double best = least > -1 ? gate::change_of(metric, least) : -open_end;
   const double worst = std::isfinite(most) ? gate::change_of(metric, most) : open_end;
@@ -35,21 +36,21 @@ void add_change(const gate::saved_metric& found, family_builder& out) {
 }  // namespace
 
 void add_gate(const stored::json& gate_json, family_builder& out) {
-  const auto saved = stored::decode<gate::saved_gate>(gate_json);
+  const gate::outcome saved = gate::decode_outcome(gate_json);
   out.set_subject(
       {{"scenario", saved.job}, {"baseline", saved.baseline}, {"candidate", saved.candidate}});
   out.gauge("lockmark_gate_verdict",
             "Verdict of the gate: 0 PASS, 1 WARNING, 2 INCONCLUSIVE, 3 INVALID, 4 REGRESSION.");
-  out.add({}, gate_code(saved.invalid ? "INVALID" : saved.verdict));
+  out.add({}, gate_code(saved.found.how, saved.is_invalid));
   out.gauge("lockmark_gate_pairs", "Number of pairs that the gate measured.");
-  out.add({}, saved.pairs);
+  out.add({}, saved.found.pairs);
   out.gauge("lockmark_gate_violations", "Safety violations of the candidate.");
-  out.add({}, saved.violations);
-  for (const gate::saved_metric& found : saved.metrics) {
-    const std::string& name = found.name;
+  out.add({}, saved.found.violations);
+  for (const gate::finding& found : saved.found.metrics) {
+    const std::string& name = found.of.name;
     out.gauge("lockmark_gate_metric_verdict",
               "Verdict of one metric, with the codes of lockmark_gate_verdict.");
-    out.add({{"metric", name}}, gate_code(found.verdict));
+    out.add({{"metric", name}}, gate_code(found.how));
     out.gauge("lockmark_gate_value", "Value of a metric on each side. Times are in seconds.");
     const auto add_value = [&](const char* side, double value, bool not_granted) {
       out.add({{"metric", name}, {"side", side}},
@@ -58,8 +59,8 @@ void add_gate(const stored::json& gate_json, family_builder& out) {
     add_value("baseline", found.baseline, found.not_granted.baseline);
     add_value("candidate", found.candidate, found.not_granted.candidate);
     out.gauge("lockmark_gate_tolerated_ratio", "Worsening of a metric that the gate tolerates.");
-    out.add({{"metric", name}}, found.tolerated);
-    if (found.change_known) add_change(found, out);
+    out.add({{"metric", name}}, found.of.tolerated);
+    if (found.is_change_known) add_change(found, out);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <span>
 
@@ -30,9 +31,8 @@ sessions latest(sessions all, std::size_t count) {
   return all.last(std::min(count, all.size()));
 }
 
-// The rest of the candidate's description can have a port or a path that differs in every session.
 std::string subject_of(const history_record& r) {
-  return r.job + ", " + r.candidate.substr(0, r.candidate.find(" on "));
+  return r.job + ", " + r.lock;
 }
 
 std::string commit_label(const history_record& r) {
@@ -45,19 +45,18 @@ std::string commit_label(const history_record& r) {
 std::vector<double> values_in(sessions all, const std::string& metric) {
   std::vector<double> values;
   for (const history_record& r : all) {
-    if (r.candidate_values.contains(metric)) values.push_back(r.candidate_values.at(metric));
+    if (const auto value = value_in(r.candidate_values, metric)) values.push_back(*value);
   }
   return values;
 }
 
 std::string verdict_label(const history_record& r) {
-  return r.is_invalid ? "INVALID" : r.verdict;
+  return std::string(r.invalid ? "INVALID" : name_of(r.verdict));
 }
 
 std::string paired_change_text(const history_record& r, const std::string& metric) {
-  return r.paired_changes.contains(metric)
-             ? report::ratio_change_text(1 + r.paired_changes.at(metric))
-             : "-";
+  const std::optional<double> change = r.paired_change(metric);
+  return change ? report::ratio_change_text(1 + *change) : "-";
 }
 
 report::sheet_table metrics_table(sessions shown) {
@@ -72,7 +71,7 @@ report::sheet_table metrics_table(sessions shown) {
   for (const metric& m : known_metrics(true)) {
     const std::vector<double> values = values_in(shown, m.name);
     if (values.empty()) continue;
-    const bool in_last = shown.back().candidate_values.contains(m.name);
+    const bool in_last = value_in(shown.back().candidate_values, m.name).has_value();
     const bool has_change = in_last && values.size() > 1;
     table.rows.push_back(
         {{label_of(m.name)},
@@ -87,12 +86,9 @@ report::sheet_table metrics_table(sessions shown) {
 
 verdicts::ledger ledger_of_record(const history_record& r) {
   const std::string why = "the latest verdict is " + verdict_label(r);
-  decision how = decision::inconclusive;
-  for (const decision known : {decision::pass, decision::warning, decision::regression}) {
-    if (r.verdict == name_of(known)) how = known;
-  }
-  verdicts::ledger found = ledger_of(how, 1, why);
-  if (r.has_reservations) found.refute(verdicts::kind::advisory, why + ", with reservations");
+  verdicts::ledger found = ledger_of(r.verdict, 1, why);
+  if (r.grade == name_of(verdicts::grade::qualified))
+    found.refute(verdicts::kind::advisory, why + ", with reservations");
   return found;
 }
 
@@ -108,10 +104,9 @@ report::sheet_table sessions_table(sessions shown) {
     const report::tone shade = report::tone_of(verdicts::conclude(ledger_of_record(r)));
     table.rows.push_back({{r.time}, {commit_label(r)}, {verdict_label(r), shade}});
     for (const std::string& name : metrics) {
-      const auto value = r.candidate_values.find(name);
-      std::string cell = value == r.candidate_values.end() ? "-" : value_text(name, value->second);
-      if (r.paired_changes.contains(name))
-        cell += fmt::format(" ({})", paired_change_text(r, name));
+      const auto value = value_in(r.candidate_values, name);
+      std::string cell = value ? value_text(name, *value) : "-";
+      if (r.paired_change(name)) cell += fmt::format(" ({})", paired_change_text(r, name));
       table.rows.back().push_back({std::move(cell)});
     }
   }
@@ -125,11 +120,12 @@ report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
                             {label_of(metric), figure.in},
                             {{"candidate"}, {"baseline"}}};
   for (const history_record& r : shown) {
-    const auto add = [&](const std::map<std::string, double>& values, report::chart_series& to) {
-      if (!values.contains(metric)) return;
-      to.points.push_back({static_cast<double>(chart.x.categories.size()), values.at(metric),
-                           fmt::format("{} at {}, {}", value_text(metric, values.at(metric)),
-                                       commit_label(r), verdict_label(r))});
+    const auto add = [&](const stored::named<double>& values, report::chart_series& to) {
+      const std::optional<double> value = value_in(values, metric);
+      if (!value) return;
+      to.points.push_back({static_cast<double>(chart.x.categories.size()), *value,
+                           fmt::format("{} at {}, {}", value_text(metric, *value), commit_label(r),
+                                       verdict_label(r))});
     };
     add(r.candidate_values, chart.series.front());
     add(r.baseline_values, chart.series.back());
@@ -146,9 +142,9 @@ report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
       {"candidate / baseline", report::unit::number},
       {{"candidate / baseline"}}};
   for (const history_record& r : shown) {
-    if (r.paired_changes.contains(metric)) {
+    if (const std::optional<double> change = r.paired_change(metric)) {
       chart.series.front().points.push_back(
-          {static_cast<double>(chart.x.categories.size()), 1 + r.paired_changes.at(metric),
+          {static_cast<double>(chart.x.categories.size()), 1 + *change,
            fmt::format("{} at {}, {}", paired_change_text(r, metric), commit_label(r),
                        verdict_label(r))});
     }
@@ -160,13 +156,13 @@ report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
 std::string trend_summary(sessions all) {
   return fmt::format("{}: {} of {} found a regression. The latest verdict is {}.",
                      subject_of(all.back()),
-                     std::ranges::count(all, "REGRESSION", &history_record::verdict),
+                     std::ranges::count(all, decision::regression, &history_record::verdict),
                      counted(all.size(), "session"), verdict_label(all.back()));
 }
 
 void add_subject(sessions all, report::sheet& to) {
   const history_record& last = all.back();
-  report::sheet_section& section = to.add_section();
+  report::sheet_section& section = to.add_section("", false, report::medium::full);
   section.add_table(metrics_table(latest(all, sessions_in_sparkline)));
   section.add_table(sessions_table(latest(all, sessions_in_list)));
   section.add(
@@ -177,11 +173,9 @@ void add_subject(sessions all, report::sheet& to) {
   if (!origin.empty()) {
     section.add({"latest session: " + joined(origin, {}, "; "), report::text_role::line});
   }
-  if (to.made_for == report::medium::html) {
-    for (const metric& m : known_metrics(true)) {
-      section.add_chart(paired_chart(latest(all, sessions_in_chart), m.name));
-      section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name));
-    }
+  for (const metric& m : known_metrics(true)) {
+    section.add_chart(paired_chart(latest(all, sessions_in_chart), m.name), {report::medium::html});
+    section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name), {report::medium::html});
   }
 }
 
@@ -197,12 +191,11 @@ void fill_trend(sessions history, report::sheet& to) {
   to.title = "Gate history";
   const auto subjects = by_subject(history);
   for (const auto& [subject, records] : subjects) {
-    if (!to.is_brief) {
-      add_subject(records, to);
-    } else if (subjects.size() == 1) {
+    add_subject(records, to);
+    if (subjects.size() == 1) {
       report::sheet_table table = metrics_table(latest(records, sessions_on_screen));
       table.columns.back() = {"last paired", "change"};
-      to.add_section().add_table(std::move(table));
+      to.add_section().add_table(std::move(table), {report::medium::summary});
     }
     to.conclusion.add({trend_summary(records), report::text_role::line});
     to.has_headline = true;
@@ -211,17 +204,23 @@ void fill_trend(sessions history, report::sheet& to) {
 
 std::string trend_json(sessions history, const verdicts::verdict& v) {
   std::vector<report::record> all;
+  const auto sorted = [](const stored::named<double>& values) {
+    return std::map<std::string, double>(values.begin(), values.end());
+  };
   for (const history_record& r : history) {
+    std::map<std::string, double> changes;
+    for (const auto& [name, effect] : r.worsening)
+      changes[name] = r.paired_change(name).value_or(0);
     all.push_back({{"time", r.time},
                    {"commit", report::text_or_null(r.commit)},
                    {"job", r.job},
                    {"candidate", r.candidate},
-                   {"verdict", r.verdict},
-                   {"baseline_values", r.baseline_values},
-                   {"candidate_values", r.candidate_values}});
+                   {"verdict", name_of(r.verdict)},
+                   {"baseline_values", sorted(r.baseline_values)},
+                   {"candidate_values", sorted(r.candidate_values)}});
     report::append_fields(report::provenance_fields(r.origin), all.back());
-    all.back().emplace_back("paired_changes", r.paired_changes);
-    all.back().emplace_back("invalid", r.is_invalid);
+    all.back().emplace_back("paired_changes", changes);
+    all.back().emplace_back("invalid", r.invalid);
   }
   return report::json_document(report::objects_of(all), v);
 }
