@@ -8,6 +8,7 @@ lockmark_library(lm_report OPTIMIZE Og
     sheet/cell_pictures.cpp sheet/chart.cpp sheet/label_layout.cpp sheet/selection.cpp
     sheet/sheet.cpp sheet/sheet_html.cpp sheet/sheet_markdown.cpp sheet/sheet_summary.cpp
     sheet/sheet_terminal.cpp sheet/terminal_table.cpp sheet/timeline_picture.cpp
+    sheet/sequence.cpp
     text/escape.cpp text/formats.cpp text/markdown.cpp text/run_numbers.cpp text/text.cpp
     text/wrap.cpp
   USES lm_base lm_stats lm_templates lm_verdict nlohmann_json::nlohmann_json)
@@ -18,6 +19,7 @@ lockmark_test(report_test
   SOURCES data/timeline_test.cpp junit/junit_test.cpp rows/cause_test.cpp rows/caveats_test.cpp
     rows/read_test.cpp rows/schema_test.cpp run/hold_timeline_test.cpp run/run_brief_test.cpp
     run/run_text_test.cpp run/wait_text_test.cpp sheet/sheet_test.cpp sheet/summary_test.cpp
+    sheet/sequence_test.cpp
     text/escape_test.cpp text/text_test.cpp
   USES lm_sample_result lm_report lm_run LABELS unit)
 add_subdirectory(html)

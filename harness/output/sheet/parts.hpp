@@ -37,6 +37,10 @@ std::string timeline_text(const sheet_timeline& timeline, std::size_t width,
                           const style& look = {});
 nlohmann::ordered_json timeline_drawing(const sheet_timeline& timeline);
 
+// The listed steps for Markdown, and the data for the diagram in sheet.mustache.
+sheet_table sequence_table(const sheet_sequence& sequence);
+nlohmann::ordered_json sequence_drawing(const sheet_sequence& sequence);
+
 // The data for the pictures in cells. `longest` is the value at which a bar fills its cell.
 nlohmann::ordered_json bar_drawing(const cell_bar& bar, double longest);
 nlohmann::ordered_json interval_drawing(const cell_interval& interval);

@@ -26,6 +26,10 @@ void sheet_section::add_timeline(sheet_timeline timeline, placement place) {
   blocks.push_back({std::move(timeline), std::move(place)});
 }
 
+void sheet_section::add_sequence(sheet_sequence sequence, placement place) {
+  blocks.push_back({std::move(sequence), std::move(place)});
+}
+
 void sheet_section::add_figure(sheet_figure figure, placement place) {
   blocks.push_back({std::move(figure), std::move(place)});
 }

@@ -18,6 +18,7 @@
 #include "harness/base/messages/messages.hpp"
 #include "harness/output/rows/figures.hpp"
 #include "harness/output/sheet/placement.hpp"
+#include "harness/output/sheet/sequence.hpp"
 #include "harness/output/text/style.hpp"
 
 namespace lockmark::report {
@@ -205,7 +206,8 @@ struct sheet_figure {
 };
 
 struct sheet_block {
-  std::variant<sheet_text, sheet_list, sheet_table, sheet_chart, sheet_timeline, sheet_figure>
+  std::variant<sheet_text, sheet_list, sheet_table, sheet_chart, sheet_timeline, sheet_sequence,
+               sheet_figure>
       content;
   placement place{};
 };
@@ -215,12 +217,17 @@ struct sheet_section {
   bool is_folded = false;  // in Markdown and HTML; the summary leaves it out
   std::vector<sheet_block> blocks{};
   medium in = medium::all;
+  // Only HTML uses the other members. It shows a section with a label even if it has no blocks.
+  std::string label{};  // before the title: a badge, or the anchor of a folded section
+  tone label_shade = tone::plain;
+  bool starts_open = false;  // although it can be folded
 
   void add(sheet_text text, placement place = {});
   void add_list(sheet_list list, placement place = {});
   void add_table(sheet_table table, placement place = {});
   void add_chart(sheet_chart chart, placement place = {});
   void add_timeline(sheet_timeline timeline, placement place = {});
+  void add_sequence(sheet_sequence sequence, placement place = {});
   void add_figure(sheet_figure figure, placement place = {});
   // As one list.
   void add_all(const std::vector<std::string>& texts, text_role role, placement place = {});

@@ -134,6 +134,8 @@ json blocks_data(const sheet_section& section) {
       add_table_blocks(*table, blocks);
     } else if (const auto* timeline = std::get_if<sheet_timeline>(&block.content)) {
       blocks.push_back({{"timeline", timeline_drawing(*timeline)}});
+    } else if (const auto* sequence = std::get_if<sheet_sequence>(&block.content)) {
+      blocks.push_back({{"sequence", sequence_drawing(*sequence)}});
     } else if (const auto* figure = std::get_if<sheet_figure>(&block.content)) {
       if (figure->markup) blocks.push_back({{"markup", figure->markup()}});
     } else if (json chart = chart_drawing(std::get<sheet_chart>(block.content)); !chart.is_null()) {
@@ -174,9 +176,12 @@ html_page page_of(sheet s) {
   s = selected(std::move(s), medium::html);
   json data{{"verdict", box_class(tone_of(s.verdict))}, {"conclusion", blocks_data(s.conclusion)}};
   for (const sheet_section& section : s.sections) {
-    if (section.blocks.empty()) continue;
+    if (section.blocks.empty() && section.label.empty()) continue;
     data["sections"].push_back({{"heading", section.title},
+                                {"badge", section.label},
+                                {"badge_shade", box_class(section.label_shade)},
                                 {"is_folded", section.is_folded},
+                                {"starts_open", section.starts_open},
                                 {"blocks", blocks_data(section)}});
   }
   return {

@@ -44,6 +44,8 @@ class markdown_writer {
         add_table(*table);
       } else if (const auto* timeline = std::get_if<sheet_timeline>(&block.content)) {
         add_plot(timeline->title, timeline_text(*timeline, plot_width));
+      } else if (const auto* sequence = std::get_if<sheet_sequence>(&block.content)) {
+        add_table(sequence_table(*sequence));
       } else if (const auto* figure = std::get_if<sheet_figure>(&block.content)) {
         if (figure->draw) add_plot("", joined(figure->draw(plot_width, {}), {}, "\n"));
       } else {

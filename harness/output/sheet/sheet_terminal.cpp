@@ -48,6 +48,11 @@ class terminal_writer {
         add_figure(*figure);
         continue;
       }
+      if (const auto* sequence = std::get_if<sheet_sequence>(&block.content)) {
+        add_lines(sequence->indent,
+                  sequence_lines(*sequence, room_beside(sequence->indent, width_)));
+        continue;
+      }
       if (!is_first) add_blank_line();
       if (const auto* table = std::get_if<sheet_table>(&block.content)) {
         text_ += terminal_table(*table, width_, in_, look_);
@@ -82,9 +87,12 @@ class terminal_writer {
   }
 
   void add_figure(const sheet_figure& figure) {
-    if (!figure.draw) return;
-    for (const std::string& line : figure.draw(room_beside(figure.indent, width_), look_))
-      text_ += std::string(figure.indent, ' ') + line + '\n';
+    if (figure.draw)
+      add_lines(figure.indent, figure.draw(room_beside(figure.indent, width_), look_));
+  }
+
+  void add_lines(std::size_t indent, const std::vector<std::string>& lines) {
+    for (const std::string& line : lines) text_ += std::string(indent, ' ') + line + '\n';
   }
 
   void add_chart(const sheet_chart& chart) {
