@@ -81,7 +81,7 @@ report::output passing_capacity() {
 }
 
 report::output passing_audit() {
-  audit::audit_result r{.lock = "redis/lua", .is_complete = true};
+  audit::audit_result r{.lock = "redis/lua", .name = "redis/lua", .is_complete = true};
   r.cases.push_back({.id = "exclusion.basic", .title = "", .attempts = 1});
   return audit::output_of(r, false);
 }

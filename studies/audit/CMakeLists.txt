@@ -19,11 +19,10 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
   SOURCES audit_command.cpp audit_subject.cpp listing.cpp proxy_check.cpp
-    report/accepted.cpp report/findings.cpp report/html.cpp report/machine_formats.cpp
-    report/output.cpp report/shortened_trace.cpp report/summary.cpp report/text.cpp
+    report/accepted.cpp report/findings.cpp report/machine_formats.cpp
+    report/output.cpp report/summary.cpp
     slow_requests.cpp
   USES lm_audit_cases lm_framing lm_runner)
-lockmark_templates(lm_audit lockmark::audit report)
 
 lockmark_test(audit_test
   SOURCES conclusion_test.cpp symptom_pool_test.cpp tally_test.cpp generated/generator_test.cpp

@@ -313,6 +313,7 @@ class auditor {
     result.lock = lock.client.label.empty()
                       ? std::string(lock.kind.name)
                       : fmt::format("{} [{}]", lock.kind.name, lock.client.label);
+    result.client_label = lock.client.label;
     result.client = lock.client.version == "unknown" ? "" : lock.client.version;
     if (lock.options.contains("client")) result.client_file = lock.options.at("client");
     const bool is_known = !lock.is_external || !bench_.server().empty();

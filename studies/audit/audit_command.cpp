@@ -249,6 +249,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   if (!g.plan.lists_only) add_provenance(c.known, where, job.prefix, result);
   result.rerun = rerun_command(c, g, target);
   if (result.client_file.empty()) result.client_file = file_in_command(job);
+  result.name = audit::lock_name(s.kind.name, printable(result.client_label), result.client_file);
   result.lock = printable(result.lock);
   result.client = printable(result.client);
   return result;

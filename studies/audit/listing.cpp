@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/output/sheet/sheet.hpp"
 #include "runner/console/terminal.hpp"
 #include "studies/audit/case_list.hpp"
 
@@ -17,30 +18,37 @@ std::string group_of_case(const audit::case_result& c) {
   return c.id.substr(0, c.id.find('.'));
 }
 
-std::string case_groups_text(std::vector<audit::case_result> cases) {
+std::vector<std::string> group_lines(std::vector<audit::case_result> cases) {
   const std::size_t skipped =
       std::erase_if(cases, [](const auto& c) { return !c.shown.finding.empty(); });
   constexpr std::size_t groups_per_line = 4;
   const std::vector<std::string> groups = distinct(cases, group_of_case);
-  std::string text =
-      fmt::format("{} in {}:", counted(cases.size(), "case"), counted(groups.size(), "group"));
+  std::vector lines{
+      fmt::format("{} in {}:", counted(cases.size(), "case"), counted(groups.size(), "group"))};
   for (std::size_t i = 0; i < groups.size(); ++i) {
-    text += fmt::format("{}{:<11}{:>3}", i % groups_per_line == 0 ? "\n  " : "     ", groups[i],
-                        std::ranges::count(cases, groups[i], group_of_case));
+    (i % groups_per_line == 0 ? lines.emplace_back("  ") : lines.back().append("     ")) +=
+        fmt::format("{:<11}{:>3}", groups[i], std::ranges::count(cases, groups[i], group_of_case));
   }
-  text += '\n';
-  if (skipped > 0) text += fmt::format("Skipped for this lock: {}.\n", counted(skipped, "case"));
-  return text + "\nAdd --case 'GROUP.*' to list the cases of a group, or --verbose to list all.\n";
+  if (skipped > 0)
+    lines.push_back(fmt::format("Skipped for this lock: {}.", counted(skipped, "case")));
+  lines.emplace_back();
+  lines.emplace_back(
+      "Add --case 'GROUP.*' to list the cases of a group, or --verbose to list all.");
+  return lines;
 }
 
-std::string each_case_text(const std::vector<audit::case_result>& cases) {
-  std::string text;
+std::vector<std::string> case_lines(const std::vector<audit::case_result>& cases) {
+  std::vector<std::string> lines;
   for (const audit::case_result& c : cases) {
     const std::string& reason = c.shown.finding;
-    text +=
-        fmt::format("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
+    lines.push_back(
+        fmt::format("{:<29} {}", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")"));
   }
-  return text;
+  return lines;
+}
+
+report::sheet_figure unwrapped(std::vector<std::string> lines) {
+  return {.draw = [lines = std::move(lines)](std::size_t, const report::style&) { return lines; }};
 }
 
 std::string each_case_json(const std::vector<audit::case_result>& cases) {
@@ -54,13 +62,15 @@ std::string each_case_json(const std::vector<audit::case_result>& cases) {
 }  // namespace
 
 void list_cases(const std::vector<audit::case_result>& cases, const audit_options& given) {
-  if (given.output.format == "json") {
-    print_result(each_case_json(cases));
-  } else if (given.plan.only.empty() && is_brief(stdout, given.output.verbose)) {
-    print_result(case_groups_text(cases));
-  } else {
-    print_result(each_case_text(cases));
-  }
+  if (given.output.format == "json") return print_result(each_case_json(cases));
+  const auto fill = [&](report::sheet& to) {
+    to.has_headline = true;  // a list has no verdict
+    report::sheet_section& section = to.add_section();
+    if (given.plan.only.empty())
+      section.add_figure(unwrapped(group_lines(cases)), {report::medium::summary, "cases"});
+    section.add_figure(unwrapped(case_lines(cases)), {.id = "cases"});
+  };
+  print_result(rendered({.fill = fill}, "text", given.output.verbose));
 }
 
 std::vector<audit::case_result> cases_without_server(const audit_options& given) {

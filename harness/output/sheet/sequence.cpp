@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"

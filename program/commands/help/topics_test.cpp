@@ -25,8 +25,8 @@ TEST(help_topics, explain_every_verdict_that_a_ledger_can_give) {
 }
 
 TEST(help_topics, explain_the_verdicts_of_each_study) {
-  for (const audit::verdict v : audit::all_verdicts) {
-    EXPECT_THAT(help_on(name_of(v)), testing::HasSubstr("audit: "));
+  for (const std::string_view word : enum_names(audit::verdict{})) {
+    EXPECT_THAT(help_on(word), testing::HasSubstr("audit: "));
   }
   for (const char* word : {"verdict", "YES", "no", "UNKNOWN", "WARNING", "PASSED", "depends",
                            "confirmed", "refuted", "saturated", "INCOMPLETE", "not_held"}) {

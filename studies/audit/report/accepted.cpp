@@ -146,6 +146,10 @@ bool is_obsolete(const accepted_line& line, const audit_result& r) {
 
 }  // namespace
 
+std::string accepted_line::text() const {
+  return rules.empty() ? pattern : pattern + " " + joined(rules, {}, " ");
+}
+
 std::vector<accepted_line> read_accepted(std::string_view text, std::string_view file) {
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
@@ -221,12 +225,10 @@ std::string accepted_text(const audit_result& r) {
       "rules.\n";
   for (const case_result& c : r.cases) {
     if (c.shown.is != verdict::fail) continue;
-    text += c.id;
-    for (const std::string& rule : words_of(c)) text += " " + rule;
     // A finding may quote the client, whose text must not start a line.
     std::string comment = c.shown.finding;
     std::ranges::replace_if(comment, [](unsigned char letter) { return letter < ' '; }, ' ');
-    text += fmt::format("  # {}\n", comment);
+    text += fmt::format("{}  # {}\n", accepted_line{c.id, words_of(c)}.text(), comment);
   }
   return text;
 }

@@ -14,6 +14,7 @@ struct accepted_line {
   std::string pattern;               // for an id or a replay id; a final .N stands for any number
   std::vector<std::string> rules{};  // empty accepts any failure
 
+  std::string text() const;
   bool operator==(const accepted_line&) const = default;
 };
 

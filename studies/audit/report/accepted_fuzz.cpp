@@ -3,7 +3,6 @@
 #include <cstdint>
 
 #include "harness/base/errors.hpp"
-#include "harness/base/lists.hpp"
 #include "studies/audit/report/accepted.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -15,9 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return 0;
   }
   std::string again;
-  for (const auto& line : lines) {
-    again += line.pattern + " " + lockmark::joined(line.rules, {}, " ") + "\n";
-  }
+  for (const auto& line : lines) again += line.text() + "\n";
   assert(lockmark::audit::read_accepted(again, "file") == lines);
   return 0;
 }

@@ -8,6 +8,7 @@
 
 #include "harness/output/output.hpp"
 #include "harness/output/provenance.hpp"
+#include "harness/output/sheet/sequence.hpp"
 #include "studies/audit/stage/result.hpp"
 
 namespace lockmark::audit {
@@ -17,6 +18,9 @@ report::output output_of(const audit_result& r, bool verbose);
 
 // Reads an audit.json of any 1.x version. Throws usage_error, which names `file`.
 audit_result read_audit(std::string_view json_text, const std::string& file);
+
+// The value of audit_result::name. `label` and `file` are those of an external client.
+std::string lock_name(std::string_view kind, const std::string& label, const std::string& file);
 
 // The rest of this file is shared by the formats.
 
@@ -37,8 +41,6 @@ std::vector<std::string> other_cases_of(const finding_group& g);
 std::string rules_line(const case_result& c);
 
 report::tone tone_of(verdict v);
-// The name of the lock, or the label or file of the user's own client.
-std::string lock_name_of(const audit_result& r);
 report::provenance provenance_of(const audit_result& r);
 verdicts::ledger ledger_of(const case_result& c);
 verdicts::ledger ledger_of(const audit_result& r);
@@ -57,27 +59,10 @@ std::string method_of(const audit_result& r);
 std::string rerun_hint(const audit_result& r, const case_result& c);
 std::string rerun_command(const audit_result& r, const case_result& c);
 
-inline constexpr std::size_t usual_trace_events = 24;
+report::sheet_sequence diagram_of(const case_result& c, std::size_t usual_events);
 
-struct trace_row {
-  const trace_event* event = nullptr;  // null: the row stands for `hidden` events
-  std::size_t hidden = 0;
-};
-// Keeps every fault, every proof, and the two events before and after each. Events from the start
-// and the end fill the trace up to `usual_events`.
-std::vector<trace_row> shortened_trace(const std::vector<trace_event>& events,
-                                       std::size_t usual_events);
-// An event without its time and client. Only a fault or a proof may be wider than `width`.
-std::string event_text(const trace_event& e, std::size_t width);
-// The shortened trace as text.
-std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,
-                                     std::size_t usual_events);
-
-std::string audit_text(const audit_result& r, const verdicts::verdict& v,
-                       const report::terminal& on, bool is_verbose);
 std::string audit_json(const audit_result& r, const verdicts::verdict& v);
 std::string audit_csv(const audit_result& r, const verdicts::verdict& v);
 std::vector<report::test_case> audit_cases(const audit_result& r);
-std::string audit_html(const audit_result& r, const verdicts::verdict& v);
 
 }  // namespace lockmark::audit

@@ -20,8 +20,11 @@ audit_result sample_audit() {
   const std::vector<trace_event> events{
       {{}, "A", event_kind::request, "GET <script>", "\"a\""},
       {std::chrono::milliseconds{402}, "A", event_kind::intervention, "paused"}};
-  audit_result r{
-      .lock = "some/lock", .target = "memory:", .rerun = "lockmark audit", .is_complete = true};
+  audit_result r{.lock = "some/lock",
+                 .name = "some/lock",
+                 .target = "memory:",
+                 .rerun = "lockmark audit",
+                 .is_complete = true};
   r.cases.push_back({"exclusion.stress", "passes", {verdict::pass}, 1});
   r.cases.push_back({"holder.paused", "pauses", {verdict::limit, "two holders"}});
   for (const char* id : {"release.reset.1", "release.reset.2", "release.reset.3"}) {
@@ -38,6 +41,7 @@ audit_result audit_of_a_client() {
   audit_result r = sample_audit();
   r.lock = "exec/lock";
   r.client_file = "src/mine.py";
+  r.name = lock_name(r.lock, "", r.client_file);
   r.rerun = "lockmark audit --client src/mine.py --on redis://127.0.0.1:6379 --accept known.txt";
   r.started_utc = "2026-11-21T10:00:00Z";
   r.cpu = "EPYC (2 cores)";
@@ -97,18 +101,6 @@ TEST(audit_report, says_no_bugs_only_if_the_cases_support_it) {
   r.is_complete = false;
   EXPECT_THAT(audit_screen(r),
               testing::AllOf(HasSubstr("UNDECIDED"), Not(HasSubstr("no findings"))));
-}
-
-TEST(audit_report, shows_a_whole_proof_and_keeps_the_lines_of_a_stack_trace) {
-  const std::vector<trace_event> events{
-      {.who = "A",
-       .kind = event_kind::request,
-       .text = "UPDATE " + std::string(40, 'x') + " WHERE expired",
-       .is_proof = true},
-      {.who = "A", .kind = event_kind::intervention, .text = "Traceback:\n  File a.py"}};
-  EXPECT_THAT(trace_lines(events, 64, 24),
-              ElementsAre(HasSubstr("UPDATE"), HasSubstr("WHERE expired"),
-                          testing::EndsWith("Traceback:"), testing::EndsWith("  File a.py")));
 }
 
 TEST(audit_report, accepts_a_generated_variant_only_for_an_accepted_cause) {
@@ -247,31 +239,6 @@ TEST(audit_report, is_never_green_with_a_doubt) {
   EXPECT_EQ(report::exit_status_of(output_of(r, false)), 3);
   report::expect_in_every_format(output_of(r, false), {r.doubt});
   EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"1\""));
-}
-
-TEST(audit_report, never_hides_a_fault_a_proof_or_their_neighbors) {
-  std::mt19937 random(64);  // NOLINT(cert-msc51-cpp, bugprone-random-generator-seed)
-  for (int round = 0; round < 500; ++round) {
-    std::vector<trace_event> events(random() % 120);
-    for (trace_event& e : events) {
-      e.is_proof = random() % 40 == 0;
-      if (random() % 40 == 0) e.kind = event_kind::intervention;
-    }
-    std::vector<bool> is_shown;
-    for (const trace_row& row : shortened_trace(events, 24)) {
-      ASSERT_TRUE(row.event == nullptr ? row.hidden > 1 : row.event == &events.at(is_shown.size()));
-      is_shown.insert(is_shown.end(), row.event == nullptr ? row.hidden : 1, row.event != nullptr);
-    }
-    ASSERT_EQ(is_shown.size(), events.size());
-    for (std::size_t n = 0; n < events.size(); ++n) {
-      if (!events[n].is_proof && events[n].kind != event_kind::intervention) continue;
-      for (std::size_t k = n < 2 ? 0 : n - 2; k < std::min(n + 3, events.size()); ++k) {
-        EXPECT_TRUE(is_shown[k]) << "round " << round << ", event " << k;
-      }
-    }
-  }
-  EXPECT_THAT(trace_lines(std::vector<trace_event>(52), 80, 24),
-              testing::Contains(HasSubstr("(28 more events)")));
 }
 
 TEST(audit_report, escapes_what_clients_send) {

@@ -42,15 +42,11 @@ report::tone tone_of(verdict v) {
   return report::tone_of(verdicts::conclude(ledger_of(one)));
 }
 
-std::string lock_name_of(const audit_result& r) {
-  // `lock` ends with " [LABEL]" if the client has a label.
-  const std::size_t bracket = r.lock.find(" [");
+std::string lock_name(std::string_view kind, const std::string& label, const std::string& file) {
   report::row lock;
-  lock.lock = r.lock.substr(0, bracket);
-  lock.client_file = r.client_file;
-  if (bracket != std::string::npos) {
-    lock.client_label = r.lock.substr(bracket + 2, r.lock.size() - bracket - 3);
-  }
+  lock.lock = kind;
+  lock.client_file = file;
+  lock.client_label = label;
   return report::name_of_lock(lock);
 }
 
@@ -89,8 +85,7 @@ verdicts::ledger ledger_of(const audit_result& r) {
 }
 
 std::string title_of(const audit_result& r) {
-  return fmt::format("{}{} on {}", lock_name_of(r), r.client.empty() ? "" : " (" + r.client + ")",
-                     r.target);
+  return fmt::format("{}{} on {}", r.name, r.client.empty() ? "" : " (" + r.client + ")", r.target);
 }
 
 std::string summary_of(const audit_result& r) {

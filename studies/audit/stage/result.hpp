@@ -15,13 +15,12 @@ namespace lockmark::audit {
 
 enum class verdict : std::uint8_t { pass, limit, skip, inconclusive, fail, not_run };
 
-inline constexpr std::array all_verdicts{verdict::pass,         verdict::limit, verdict::skip,
-                                         verdict::inconclusive, verdict::fail,  verdict::not_run};
+constexpr std::array<std::string_view, 6> enum_names(verdict /*unused*/) {
+  return {"PASS", "LIMIT", "SKIP", "INCONCLUSIVE", "FAIL", "NOT RUN"};
+}
 
 constexpr std::string_view name_of(verdict v) {
-  constexpr std::array<std::string_view, 6> names{"PASS",         "LIMIT", "SKIP",
-                                                  "INCONCLUSIVE", "FAIL",  "NOT RUN"};
-  return names.at(static_cast<std::size_t>(v));
+  return enum_names(v).at(static_cast<std::size_t>(v));
 }
 
 // What must happen in a case before it can pass. These are the names in audit.json.
@@ -66,12 +65,19 @@ struct case_result {
   duration took{};
   bool is_accepted = false;  // a FAIL that the user's file of accepted findings lists
   std::string replay_id{};   // of a generated sequence, after shrinking; --case accepts it
+  LOCKMARK_FIELDS(id, title, saved_as("result", required(shown.is)), shown.finding,
+                  saved_as("accepted", is_accepted), attempts, failures,
+                  saved_as("seconds", as_seconds(took)), saved_as("trace", shown.events),
+                  shown.rules, or_null(shown.cause), saved_as("replay", or_null(replay_id)),
+                  or_null(shown.note), or_null(shown.unmet_premise))
 
   bool fails_audit() const { return shown.is == verdict::fail && !is_accepted; }
 };
 
+// The record of audit.json.
 struct audit_result {
-  std::string lock{};
+  std::string lock{};      // followed by " [LABEL]" if the client has a label
+  std::string name{};      // of the lock, or the label or file of the user's own client
   std::string client{};    // the library's name and version, for an external client
   std::string features{};  // as declared or assumed
   bool features_are_assumed = false;
@@ -86,13 +92,23 @@ struct audit_result {
   std::uint64_t seed = 0;    // of the generated sequences
   std::vector<case_result> cases{};
   std::vector<std::string> notes{};
-  std::string client_file{};  // options.client
+  std::string client_file{};   // options.client
+  std::string client_label{};  // not saved
   // Empty if unknown.
   std::string cpu{};
   std::string server_version{};  // "Redis 7.0.15"
   std::string lockmark_version{};
   // The document that read_audit() read, which the JSON format returns unchanged.
   std::string saved_json{};
+  std::string schema = "1.5";
+
+  LOCKMARK_FIELDS(schema, lock, client, features,
+                  saved_as("features_assumed", features_are_assumed), target, started_utc,
+                  saved_as("seconds", as_seconds(took)), saved_as("lease_s", as_seconds(lease)),
+                  saved_as("session_timeout_s", as_seconds(session_timeout)),
+                  saved_as("complete", is_complete), notes, required(cases), name,
+                  or_null(client_file), rerun, or_null(cpu), or_null(server_version),
+                  or_null(lockmark_version), or_null(doubt), seed)
 };
 
 }  // namespace lockmark::audit

@@ -1,13 +1,16 @@
 // The record of one attempt at a case: calls, protocol messages and faults, in order.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/api/framing.hpp"
 #include "harness/base/async/loop.hpp"
+#include "harness/base/fields.hpp"
 
 namespace lockmark::audit {
 
@@ -17,6 +20,10 @@ enum class event_kind : std::uint8_t {
   call,          // a call to the lock library started or returned
   intervention,  // a fault, or a remark by the audit
 };
+
+constexpr std::array<std::string_view, 4> enum_names(event_kind /*unused*/) {
+  return {"request", "server", "call", "fault"};
+}
 
 struct trace_event {
   duration at{};  // since the first event
@@ -28,6 +35,8 @@ struct trace_event {
   std::string request_name{};
   bool is_proof = false;    // a shortened trace must keep it
   bool is_refusal = false;  // of an acquire, which a polling client repeats
+  LOCKMARK_FIELDS(saved_as("ms", at), saved_as("client", who), required(kind), text, reply, repeats,
+                  saved_as("proof", is_proof))
 };
 
 class trace {
