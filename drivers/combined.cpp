@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/base/async/cleanup.hpp"
+
 namespace lockmark {
 namespace {
 
@@ -19,14 +21,7 @@ class read_write_session final : public session {
 
   // Both, even if one throws: connections that stay open would keep what they hold.
   task<void> close() override {
-    std::exception_ptr failure;
-    try {
-      co_await reader_->close();
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    co_await writer_->close();
-    if (failure) std::rethrow_exception(failure);
+    return with_cleanup(reader_->close(), [this] { return writer_->close(); });
   }
 
   traffic sent() const override {
@@ -76,17 +71,9 @@ class read_write_driver final : public driver {
     instance reader = who;
     reader.on_login = {};  // a client counts once
     auto reading = co_await readers_->open(l, std::move(reader), deadline);
-    std::unique_ptr<session> writing;
-    std::exception_ptr failure;
-    try {
-      writing = co_await writers_->open(l, std::move(who), deadline);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    if (failure) {
-      co_await reading->close();
-      std::rethrow_exception(failure);
-    }
+    const auto close_reader = [&] { return reading->close(); };
+    auto writing =
+        co_await with_cleanup_on_error(writers_->open(l, std::move(who), deadline), close_reader);
     co_return std::make_unique<read_write_session>(std::move(writing), std::move(reading));
   }
 

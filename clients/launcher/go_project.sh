@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # launch and go.sh set the variables
 # Finds the files, the module and the workspace of a Go adapter.
-# lockmark embeds this file and calls print_go_package; see drivers/exec/sources/project_query.hpp.
+# lockmark embeds this file and calls print_go_package; see drivers/exec/CMakeLists.txt.
 
 # folder_with NAME: prints the nearest folder from $folder upward that has this file.
 folder_with() {

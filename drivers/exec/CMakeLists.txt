@@ -1,15 +1,15 @@
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec OPTIMIZE O2
   SOURCES session.cpp link.cpp wire.cpp wire_read.cpp child.cpp adapter_log.cpp adapter_output.cpp
-    call_failures.cpp cycle_wire.cpp cycles.cpp plain_report.cpp
-  COLD_SOURCES adapter_access.cpp certificate_names.cpp driver.cpp exec.cpp handshake_warnings.cpp
-    decoy_server.cpp library_options.cpp
+    call_failures.cpp cycle_wire.cpp
+  COLD_SOURCES driver.cpp exec.cpp handshake_warnings.cpp
+    library_options.cpp tls_checks.cpp
   USES lm_fingerprint lm_async lm_base lm_config lm_connection_string lm_tls fmt::fmt
     nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
   SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp
     sources/dependency_list.cpp sources/fingerprint.cpp sources/go_sources.cpp
-    sources/library_files.cpp sources/node_imports.cpp sources/project_query.cpp sources/sha256.cpp
+    sources/library_files.cpp sources/node_imports.cpp sources/sha256.cpp
     sources/source_references.cpp
   USES lm_base fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
 foreach(language go java python)
@@ -50,7 +50,7 @@ if(LOCKMARK_BUILD_TESTS)
   set_tests_properties(exec_interop_test PROPERTIES RUN_SERIAL TRUE)
 endif()
 
-lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp plain_report.cpp wire_read.cpp
+lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp wire_read.cpp
   USES lm_async lm_config fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
 lockmark_fuzz(source_references_fuzz
   SOURCES sources/source_references_fuzz.cpp sources/source_references.cpp

@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "drivers/exec/adapter_output.hpp"
-#include "drivers/exec/early_exceptions.hpp"
+#include "drivers/exec/call_failures.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 
 namespace lockmark::exec {

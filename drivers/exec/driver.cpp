@@ -10,13 +10,12 @@
 
 #include "drivers/backends.hpp"
 #include "drivers/connection_string.hpp"
-#include "drivers/exec/certificate_names.hpp"
-#include "drivers/exec/decoy_server.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
+#include "drivers/exec/tls_checks.hpp"
+#include "harness/base/async/cleanup.hpp"
 #include "harness/base/async/credentials.hpp"
-#include "harness/base/async/scope.hpp"
 #include "harness/base/process/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
@@ -56,6 +55,8 @@ class exec_driver final : public driver {
   task<void> make_it_connect(link& client, loop& l, config::target server) const;
   task<void> request_wipe(link& client, std::uint64_t id, std::string line,
                           time_point deadline) const;
+  task<void> wipe_with(std::unique_ptr<link>& client, loop& l, const config::target& server,
+                       time_point deadline);
   std::string name_of(std::uint32_t key) const;
   void check(const answer& ready) const;
 
@@ -221,21 +222,12 @@ task<void> exec_driver::make_it_connect(link& client, loop& l, config::target se
 // Empty if the adapter does not connect to the address that it is given.
 task<std::optional<bool>> exec_driver::asks_for_tls(loop& l,
                                                     connection_string::dialect backend) const {
-  decoy_server decoy(l, backend);
   link client(l, what_.argv, name(), known_secrets(server_));
-  scope serving(l);
-  serving.spawn(decoy.serve([&client] { client.fail("has shown its transport"); }));
-  std::exception_ptr failure;
-  try {
-    co_await make_it_connect(client, l, decoy.in_place_of(server_));
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  decoy.stop();
-  co_await serving.join();
-  co_await client.end();
-  if (failure) std::rethrow_exception(failure);
-  co_return decoy.was_asked_for_tls();
+  const decoy_client adapter{
+      .connect = [&](config::target decoy) { return make_it_connect(client, l, std::move(decoy)); },
+      .stop = [&client] { client.fail("has shown its transport"); }};
+  const auto end = [&client] { return client.end(); };
+  co_return co_await with_cleanup(asks_decoy_for_tls(l, backend, server_, adapter), end);
 }
 
 // Returns the value of session_fact::transport, or nothing if the target does not settle it.
@@ -347,56 +339,46 @@ task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string
   throw no_server(client.sentence("could not remove the run's data from the server"));
 }
 
+task<void> exec_driver::wipe_with(std::unique_ptr<link>& client, loop& l,
+                                  const config::target& server, time_point deadline) {
+  instance nobody{.id = "wipe", .clients = 0};
+  const answer ready = co_await connect(client, l, server, std::move(nobody), deadline);
+  const time_point until = std::max(deadline, l.now() + std::chrono::seconds{1});
+  if (!ready.takes_names) {
+    std::string line = call_line(operation::wipe, 1, request{}, until - l.now(), duration{});
+    co_await request_wipe(*client, 1, std::move(line), until);
+  }
+  std::uint64_t cursor = 0;
+  for (std::uint64_t id = 1; ready.takes_names; ++id) {
+    constexpr std::size_t batch = 1000;
+    std::vector<std::string> names;
+    for (const std::uint32_t key : setup_.run_names.keys.next_to_clean(cursor, batch))
+      names.push_back(name_of(key));
+    if (names.empty() && id > 1) break;
+    std::string line = wipe_line(id, names, until - l.now());
+    co_await request_wipe(*client, id, std::move(line), until);
+  }
+}
+
 task<void> exec_driver::wipe(loop& l, time_point deadline) {
   if (!needs_wipe_) co_return;
   const config::target server = co_await with_current_passwords(l, deadline);
   auto client = start(l, server, "wipe");
-  std::exception_ptr failure;
-  try {
-    instance nobody{.id = "wipe", .clients = 0};
-    const answer ready = co_await connect(client, l, server, std::move(nobody), deadline);
-    const time_point until = std::max(deadline, l.now() + std::chrono::seconds{1});
-    if (!ready.takes_names) {
-      std::string line = call_line(operation::wipe, 1, request{}, until - l.now(), duration{});
-      co_await request_wipe(*client, 1, std::move(line), until);
-    }
-    std::uint64_t cursor = 0;
-    for (std::uint64_t id = 1; ready.takes_names; ++id) {
-      constexpr std::size_t batch = 1000;
-      std::vector<std::string> names;
-      for (const std::uint32_t key : setup_.run_names.keys.next_to_clean(cursor, batch))
-        names.push_back(name_of(key));
-      if (names.empty() && id > 1) break;
-      std::string line = wipe_line(id, names, until - l.now());
-      co_await request_wipe(*client, id, std::move(line), until);
-    }
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  co_await client->end();
-  if (failure) std::rethrow_exception(failure);
+  const auto end = [&client] { return client->end(); };
+  co_await with_cleanup(wipe_with(client, l, server, deadline), end);
 }
 
 task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_point deadline) {
   const time_point by = std::min(deadline, l.now() + who.login_within);  // one program, one login
   const config::target server = co_await with_current_passwords(l, deadline);
   auto client = start(l, server, who.id);
-  std::exception_ptr failure;
-  bool renews = true;
-  bool runs_cycles = false;
+  const auto end = [&client] { return client->end(); };
+  const answer ready = co_await with_cleanup_on_error(connect(client, l, server, who, by), end);
   key_namer namer;
-  try {
-    const answer ready = co_await connect(client, l, server, who, by);
-    if (ready.takes_names) namer = [this](std::uint32_t key) { return name_of(key); };
-    runs_cycles = ready.protocol >= protocol_with_cycles;
-    renews = !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  if (failure) {
-    co_await client->end();
-    std::rethrow_exception(failure);
-  }
+  if (ready.takes_names) namer = [this](std::uint32_t key) { return name_of(key); };
+  const bool runs_cycles = ready.protocol >= protocol_with_cycles;
+  const bool renews =
+      !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);
   co_return std::make_unique<exec_session>(l, std::move(client), renews, who,
                                            setup_.run_names.keys.size(), std::move(namer),
                                            runs_cycles);

@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "drivers/backends.hpp"
-#include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/sources/fingerprint.hpp"
@@ -15,29 +14,12 @@
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
-#include "harness/base/words.hpp"
 #include "harness/job/target/target.hpp"
 
 namespace lockmark::exec {
 namespace {
 
 constexpr features redis_lock = feature::lease | feature::server_wait;
-
-// The allowed values of an option, written "a, b, c".
-template <const std::string_view& values>
-bool one_of(std::string_view value) {
-  return is_one_of(value, values);
-}
-
-constexpr std::string_view redisson_kinds = "lock, fair, spin, read, write, fenced, multi";
-constexpr std::string_view curator_kinds =
-    "mutex, semaphore_mutex, read, write, downgraded, semaphore";
-
-constexpr std::string_view etcd_kinds = "mutex, read, write";
-constexpr std::string_view kazoo_nodes = "curator, kazoo";
-constexpr std::string_view true_or_false = "true, false";
-constexpr std::string_view retry_modes = "own, off";
-constexpr std::string_view spring_types = "spin, pubsub";
 
 // Whether all of `text` is a whole number from 1 to `most`.
 bool is_number(std::string_view text, std::uint32_t most) {
@@ -236,11 +218,10 @@ lock_kind redisson(std::string_view name, std::string_view source, auto* make) {
       .topologies = "redis redis-sentinel redis-cluster",
       .algorithm = source,
       .options = {{.name = "kind",
-                   .values = redisson_kinds,
+                   .values = "lock, fair, spin, read, write, fenced, multi",
                    .preset = "lock",
                    .help = "the Redisson lock to use. 'lock' is RLock, 'read' and 'write' are the "
                            "two sides of RReadWriteLock, and 'fenced' issues fencing tokens",
-                   .accepts = one_of<redisson_kinds>,
                    .fair_value = "fair"},
                   {.name = "parts",
                    .values = "1 to 1000",
@@ -248,11 +229,10 @@ lock_kind redisson(std::string_view name, std::string_view source, auto* make) {
                    .help = "the number of locks that make up the multi-lock when kind is 'multi'",
                    .accepts = is_permits},
                   {.name = "watchdog",
-                   .values = true_or_false,
+                   .values = "true, false",
                    .preset = "false",
                    .help = "whether Redisson renews the lease by itself. Its lockWatchdogTimeout "
-                           "is then the job's lease",
-                   .accepts = one_of<true_or_false>},
+                           "is then the job's lease"},
                   {.name = "config",
                    .values = "the path of a file",
                    .preset = "",
@@ -273,12 +253,11 @@ lock_kind curator(std::string_view name, std::string_view source, auto* make) {
       .algorithm = source,
       .options =
           {{.name = "kind",
-            .values = curator_kinds,
+            .values = "mutex, semaphore_mutex, read, write, downgraded, semaphore",
             .preset = "mutex",
             .help =
                 "the Curator recipe to use. 'read' and 'write' are the two sides of the read-write "
-                "lock. 'downgraded' acquires the write lock and downgrades it to the read lock",
-            .accepts = one_of<curator_kinds>},
+                "lock. 'downgraded' acquires the write lock and downgrades it to the read lock"},
            {.name = "permits",
             .values = "1 to 1000",
             .preset = "3",
@@ -338,11 +317,10 @@ lock_kind polling_redlock(std::string_view name, std::string_view summary, std::
           .topologies = "redis redis-independent",
           .algorithm = source,
           .options = {{.name = "retries",
-                       .values = retry_modes,
+                       .values = "own, off",
                        .preset = "own",
                        .help = "'own' uses the library's retry loop. With 'off', the library tries "
-                               "once, and the job's retry policy applies",
-                       .accepts = one_of<retry_modes>}},
+                               "once, and the job's retry policy applies"}},
           .make = make,
           .quorum_topology = "redis-independent"};
 }
@@ -375,11 +353,11 @@ lock_kind etcd_client() {
       .topologies = "etcd etcd-3 etcd-5",
       .algorithm = "etcd's Go client 3.5",
       .options = {{.name = "kind",
-                   .values = etcd_kinds,
+                   .values = "mutex, read, write",
                    .preset = "mutex",
                    .help = "the etcd lock to use. 'mutex' is concurrency.Mutex, which issues "
-                           "fencing tokens. 'read' and 'write' are the two sides of recipe.RWMutex",
-                   .accepts = one_of<etcd_kinds>}},
+                           "fencing tokens. 'read' and 'write' are the two sides of "
+                           "recipe.RWMutex"}},
       .make = make_real<go_etcd>,
       .holders = holders_of};
 }
@@ -407,11 +385,10 @@ lock_kind kazoo() {
       .algorithm = "kazoo 2, Lock with extra_lock_patterns for Curator's nodes",
       .options =
           {{.name = "nodes",
-            .values = kazoo_nodes,
+            .values = "curator, kazoo",
             .preset = "curator",
             .help = "the naming scheme for lock nodes. Curator and zookeeper/sequential recognize "
-                    "'curator' names, but they do not wait for nodes with 'kazoo' names",
-            .accepts = one_of<kazoo_nodes>}},
+                    "'curator' names, but they do not wait for nodes with 'kazoo' names"}},
       .make = make_real<python_kazoo>};
 }
 
@@ -438,10 +415,10 @@ lock_kind spring() {
       .topologies = "redis",
       .algorithm = "Spring Integration's RedisLockRegistry, with Lettuce",
       .options = {{.name = "type",
-                   .values = spring_types,
+                   .values = "spin, pubsub",
                    .preset = "spin",
-                   .help = "how waiters learn of a release. 'spin' polls, and 'pubsub' subscribes",
-                   .accepts = one_of<spring_types>}},
+                   .help = "how waiters learn of a release. 'spin' polls, and 'pubsub' "
+                           "subscribes"}},
       .make = make_real<spring_registry>};
 }
 

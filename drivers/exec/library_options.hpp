@@ -25,4 +25,8 @@ void check_adapter_knows(std::string_view lock, const option_values& options,
 std::optional<std::string> retries_cut_short(std::string_view lock, const option_values& options,
                                              duration wait);
 
+// Throws usage_error for a connection setting that the adapter cannot pass on to its library, so
+// that none is dropped silently. A malformed `url` is left to the driver to report.
+void check_adapter_access(std::string_view lock, const std::string& url, bool has_tls);
+
 }  // namespace lockmark::exec

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace lockmark::exec {
@@ -17,6 +18,82 @@ reply_details details_of_failure(operation op, std::string_view failure) {
           .trace = std::string(failure)};
 }
 
+// Exchanges planned cycles and their events with the adapter.
+class exec_cycles final : public cycle_session {
+ public:
+  // `last_id` numbers all requests to `adapter`. The references must outlive this.
+  exec_cycles(loop& l, link& adapter, call_failures& failures, std::uint64_t& last_id,
+              std::uint32_t clients, key_namer name_of)
+      : loop_(l),
+        link_(adapter),
+        failures_(failures),
+        last_id_(last_id),
+        clients_(clients),
+        format_{.name_of = std::move(name_of)},
+        rules_(clients, false) {}
+
+  task<void> start(cycle_plan plan, time_point limit) override {
+    format_.is_open = plan.is_open;
+    format_.epoch = std::chrono::floor<std::chrono::milliseconds>(loop_.now());
+    rules_ = cycle_rules(clients_, plan.is_open);
+    std::string line = plan_line(++last_id_, plan, format_.epoch);
+    co_await request_report(std::move(line), limit);
+  }
+
+  task<cycle_report> exchange(std::span<const planned_cycle> cycles, cycle_order order,
+                              time_point limit) override {
+    const time_point now = loop_.now();
+    for (const planned_cycle& cycle : cycles) rules_.sent(cycle, now);
+    return request_report(cycles_line(++last_id_, cycles, order, format_), limit);
+  }
+
+ private:
+  task<cycle_report> request_report(std::string line, time_point limit) {
+    const time_point asked = loop_.now();
+    answer said = co_await link_.ask_for_report(last_id_, std::move(line), limit);
+    const time_point read = loop_.now();
+    cycle_report report{.until = format_.epoch + said.until};
+    refuse_if(cycle_rules::problem_with_until(report.until, asked, read));
+    report.until = std::min(report.until, read);
+    report.events.reserve(said.events.size());
+    for (const reported_event& e : said.events) report.events.push_back(checked(e, read));
+    failures_.check(read);
+    co_return report;
+  }
+
+  cycle_event checked(const reported_event& reported, time_point read) {
+    using type = cycle_event::type;
+    cycle_event e{.what = reported.what,
+                  .client = reported.client,
+                  .at = format_.epoch + reported.since_epoch,
+                  .value = reported.value,
+                  .ending = reported.ending};
+    refuse_if(rules_.problem_with(e, read));
+    const bool is_release = e.what == type::releasing || e.what == type::released;
+    const operation op = is_release ? operation::release : operation::acquire;
+    if (e.what == type::start || e.what == type::releasing) {
+      failures_.started(op, e.client);
+    } else if (e.what != type::gave_up && e.what != type::skipped) {
+      e.error = failures_.ended(op, e.client, e.ending, reported.thrown, read);
+    }
+    return e;
+  }
+
+  void refuse_if(const std::string& problem) {
+    if (problem.empty()) return;
+    link_.fail(fmt::format("sent an invalid report of its cycles: {}", problem));
+    throw no_server(link_.sentence());
+  }
+
+  loop& loop_;
+  link& link_;
+  call_failures& failures_;
+  std::uint64_t& last_id_;
+  const std::uint32_t clients_;
+  cycle_format format_;
+  cycle_rules rules_;
+};
+
 }  // namespace
 
 exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
@@ -28,7 +105,9 @@ exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, con
       name_of_(std::move(name_of)),
       failures_(*link_),
       on_error_(who.on_error) {
-  if (runs_cycles) cycles_.emplace(l, *link_, failures_, last_id_, who.clients, name_of_);
+  if (runs_cycles) {
+    cycles_ = std::make_unique<exec_cycles>(l, *link_, failures_, last_id_, who.clients, name_of_);
+  }
   for (std::uint32_t client = 0; client < who.clients; ++client) clients_.emplace_back(l);
   link_->on_late = [this](const answer& late) { finish_overdue(late); };
   link_->on_loss = [this](const answer& said) { return report_loss(said); };

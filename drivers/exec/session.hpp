@@ -6,7 +6,8 @@
 #include <optional>
 #include <unordered_map>
 
-#include "drivers/exec/cycles.hpp"
+#include "drivers/exec/call_failures.hpp"
+#include "drivers/exec/cycle_wire.hpp"
 #include "drivers/exec/link.hpp"
 #include "harness/api/external_session.hpp"
 
@@ -33,7 +34,7 @@ class exec_session final : public external_session {
   void fail_on_early_exceptions() override { failures_.fail_early(); }
   std::size_t overdue_clients() const override;
   time_point overdue_since() const override;
-  cycle_session* cycles() override { return cycles_ ? &*cycles_ : nullptr; }
+  cycle_session* cycles() override { return cycles_.get(); }
   const reply_details& last_reply(std::uint32_t client) const override {
     return clients_.at(client).last_reply;
   }
@@ -71,7 +72,7 @@ class exec_session final : public external_session {
   const key_namer name_of_;
   std::uint64_t last_id_ = 0;
   call_failures failures_;
-  std::optional<exec_cycles> cycles_;
+  std::unique_ptr<cycle_session> cycles_;
   bool waits_forever_ = false;
   traffic sent_;
   const std::function<void(std::string_view)> on_error_;

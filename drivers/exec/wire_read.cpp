@@ -3,12 +3,17 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <string_view>
 #include <utility>
+#include <vector>
 
-#include "drivers/exec/plain_report.hpp"
 #include "drivers/exec/wire.hpp"
 #include "harness/base/json_depth.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -189,6 +194,38 @@ answer read_report(const json& j) {
 }
 
 // Empty if a value is wrong, so that read_report() can name it.
+// The common form of a report is read without building a JSON document, which would cost more than
+// everything else that lockmark does for a cycle.
+struct plain_report {
+  std::uint64_t id = 0;
+  std::uint64_t until = 0;
+  std::vector<std::uint64_t> values;
+};
+
+bool take_number(std::string_view& rest, std::uint64_t& number) {
+  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
+  const auto digits = static_cast<std::size_t>(end - rest.data());
+  // JSON allows no leading zero.
+  if (error != std::errc{} || (digits > 1 && rest.front() == '0')) return false;
+  rest.remove_prefix(digits);
+  return true;
+}
+
+// Accepts only {"id":N,"until":N,"events":[N,...]} with non-negative integers and no white space.
+// Any other line is left to the JSON parser.
+std::optional<plain_report> read_plain_report(std::string_view line) {
+  plain_report report;
+  const bool has_head = take_prefix(line, R"({"id":)") && take_number(line, report.id) &&
+                        take_prefix(line, R"(,"until":)") && take_number(line, report.until) &&
+                        take_prefix(line, R"(,"events":[)");
+  if (!has_head) return std::nullopt;
+  while (line != "]}") {
+    if (!report.values.empty() && !take_prefix(line, ",")) return std::nullopt;
+    if (!take_number(line, report.values.emplace_back())) return std::nullopt;
+  }
+  return report;
+}
+
 std::optional<answer> answer_of(const plain_report& report) {
   using type = cycle_event::type;
   const std::vector<std::uint64_t>& values = report.values;

@@ -36,9 +36,7 @@ bool is_share(std::string_view text) {
 }
 
 bool is_call(std::string_view text) {
-  return text == "none" || text == "prepare" || text == "open" || text == "acquire" ||
-         text == "renew" || text == "release" || text == "close" || text == "counters" ||
-         text == "wipe";
+  return is_one_of(text, "none prepare open acquire renew release close counters wipe");
 }
 bool is_way_to_break(std::string_view text) {
   return text == "throws" || text == "hangs";

@@ -153,6 +153,18 @@ TEST_F(faulty_lock, delays_and_stalls_by_the_clock) {
 }
 
 // Durations are whole numbers with a unit.
+TEST(lock_option, allows_the_listed_words_unless_it_has_a_check) {
+  lock_option option{
+      .name = "release", .values = "del, compare_then_del", .preset = "", .help = ""};
+  EXPECT_TRUE(option.allows("del") && option.allows("compare_then_del"));
+  for (const char* wrong : {"", "compare", "del,", "del, compare_then_del"}) {
+    EXPECT_FALSE(option.allows(wrong)) << wrong;
+  }
+  option.accepts = [](std::string_view value) { return value == "other"; };
+  EXPECT_TRUE(option.allows("other"));
+  EXPECT_FALSE(option.allows("del"));
+}
+
 TEST(read_duration, takes_units_and_nothing_else) {
   duration d{};
   EXPECT_TRUE(read_duration("1400ms", d));

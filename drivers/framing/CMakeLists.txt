@@ -3,7 +3,7 @@ find_path(NGHTTP2_INCLUDE nghttp2/nghttp2.h REQUIRED)
 
 backend_sources(parsers framing/*.cpp)
 lockmark_library(lm_framing OPTIMIZE Og
-  SOURCES stream.cpp text.cpp resp.cpp sql.cpp sql_text.cpp hpack.cpp http1.cpp bursts.cpp
+  SOURCES stream.cpp text.cpp resp.cpp sql.cpp hpack.cpp http1.cpp bursts.cpp
     ../framers.cpp ${parsers}
   USES fmt::fmt ZLIB::ZLIB ${NGHTTP2})
 target_include_directories(lm_framing PUBLIC ${NGHTTP2_INCLUDE})

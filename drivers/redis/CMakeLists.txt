@@ -9,7 +9,7 @@ lockmark_library(lm_redis OPTIMIZE O2
     locks/redlock.cpp locks/redisson_session.cpp locks/redisson.cpp locks/redisson_fair.cpp
     locks/redisson_read_write.cpp locks/redisson_multi.cpp
   COLD_SOURCES admin.cpp connection/dialer.cpp connection/sentinel_watch.cpp connection/target.cpp
-    inspection/delete_keys.cpp inspection/deployment_check.cpp inspection/independence.cpp
+    inspection/delete_keys.cpp inspection/deployment_check.cpp
     inspection/inspector.cpp inspection/latency_causes.cpp inspection/preflight.cpp
     inspection/primary_poll.cpp inspection/server_census.cpp inspection/server_identity.cpp
     locks/lock_driver.cpp locks/permissions.cpp

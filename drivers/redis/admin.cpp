@@ -16,7 +16,6 @@
 #include "drivers/redis/backend.hpp"
 #include "drivers/redis/inspection/delete_keys.hpp"
 #include "drivers/redis/inspection/deployment_check.hpp"
-#include "drivers/redis/inspection/independence.hpp"
 #include "drivers/redis/inspection/inspector.hpp"
 #include "drivers/redis/locks/lock_session.hpp"
 #include "harness/api/server_admin.hpp"

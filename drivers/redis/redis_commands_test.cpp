@@ -134,7 +134,7 @@ TEST(replicas, are_waited_for_and_ignored) {
 TEST(replicas, wait_accepts_true_and_false) {
   const std::vector<lock_option> options = redisson().options;
   const auto wait = std::ranges::find(options, "wait", &lock_option::name);
-  EXPECT_TRUE(wait->accepts("true") && wait->accepts("false"));
+  EXPECT_TRUE(wait->allows("true") && wait->allows("false"));
   node_with_a_file checked("7.0.15", 0);
   EXPECT_EQ(ending_at(checked, {{"wait", "true"}}), "unavailable");
   node_with_a_file unasked("7.0.15", 0);

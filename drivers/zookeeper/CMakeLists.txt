@@ -5,10 +5,10 @@ find_path(SASL2_INCLUDE sasl/sasl.h REQUIRED)
 lockmark_library(lm_zookeeper OPTIMIZE O2
   SOURCES connection/paths.cpp connection/frames.cpp connection/handle.cpp
     connection/handle_requests.cpp connection/session_socket.cpp locks/nodes.cpp
-    locks/node_session.cpp locks/parents.cpp connection/relay.cpp connection/server_stream.cpp
-    connection/sockets.cpp locks/persistent.cpp locks/ephemeral.cpp locks/sequential.cpp
-    locks/semaphore.cpp locks/multi.cpp
-  COLD_SOURCES admin.cpp connection/dialer.cpp connection/four_letter.cpp connection/relay_cost.cpp
+    locks/node_session.cpp locks/parents.cpp connection/relay.cpp
+    connection/connection_failure.cpp connection/sockets.cpp locks/persistent.cpp
+    locks/ephemeral.cpp locks/sequential.cpp locks/semaphore.cpp locks/multi.cpp
+  COLD_SOURCES admin.cpp connection/dialer.cpp connection/four_letter.cpp
     connection/sasl_client.cpp connection/servers.cpp connection/tree.cpp
     inspection/control_session.cpp inspection/inspect.cpp inspection/preflight.cpp
     inspection/quota.cpp inspection/sampler.cpp inspection/statistics.cpp locks/driver.cpp

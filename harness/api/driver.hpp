@@ -49,6 +49,7 @@
 #include "harness/base/connection_mode.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/key_space.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark {
 
@@ -409,9 +410,13 @@ struct lock_option {
   std::string_view values;  // the allowed values, for people: "true, false"
   std::string_view preset;  // the default
   std::string_view help;
-  bool (*accepts)(std::string_view value);
+  bool (*accepts)(std::string_view value) = nullptr;  // null: the words in `values`
   option_timing timing = option_timing::none;
   std::string_view fair_value{};  // with this value, the lock has feature::fair; empty: none
+
+  bool allows(std::string_view value) const {
+    return accepts == nullptr ? is_one_of(value, values) : accepts(value);
+  }
 };
 
 // Values of a lock's options, by name.

@@ -51,7 +51,8 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
   } else if (const auto count = config::parse_count(value)) {
     spellings.push_back(config::print_count(*count));
   }
-  const auto found = std::ranges::find_if(spellings, option.accepts);
+  const auto found =
+      std::ranges::find_if(spellings, [&](const std::string& s) { return option.allows(s); });
   return found == spellings.end() ? std::nullopt : std::optional{*found};
 }
 

@@ -13,9 +13,9 @@ namespace {
 void expect_choices_are_saved(const lock_option& option) {
   EXPECT_TRUE(config::is_public_value(option.preset)) << option.name;
   // An option that accepts any word has no choices.
-  if (option.accepts("anything")) return;
+  if (option.allows("anything")) return;
   for (const std::string& word : words_in(option.values, " ,;")) {
-    if (!option.accepts(word)) continue;
+    if (!option.allows(word)) continue;
     EXPECT_TRUE(config::is_public_value(word)) << option.name << "=" << word;
   }
 }

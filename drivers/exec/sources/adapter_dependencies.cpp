@@ -1,23 +1,64 @@
 #include "drivers/exec/sources/adapter_dependencies.hpp"
 
 #include <fmt/format.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <system_error>
+#include <vector>
 
 #include "drivers/exec/sources/go_sources.hpp"
 #include "drivers/exec/sources/library_files.hpp"
 #include "drivers/exec/sources/node_imports.hpp"
-#include "drivers/exec/sources/project_query.hpp"
 #include "drivers/exec/sources/source_references.hpp"
+#include "harness/base/files.hpp"
+#include "harness/base/process/child_process.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::exec {
+
+// clients/launcher/*_project.sh, which CMakeLists.txt embeds, because the program must also
+// fingerprint a command on a machine that has only the binary.
+extern const char* const project_scripts;
+
 namespace {
 
 using std::filesystem::path;
+
+// Asks the launcher's scripts which project an adapter belongs to, so that the fingerprint covers
+// the project that the launcher builds.
+//
+// Calls a shell function with $file and $folder set for the absolute path `adapter`, and returns
+// the fields that it prints, which each end with a null byte. Nothing if the call fails.
+std::optional<std::vector<std::string>> query_project(const char* function,
+                                                      const std::filesystem::path& adapter) {
+  const unique_fd output{memfd_create("project", MFD_CLOEXEC)};
+  if (!output) return std::nullopt;
+  const std::string script =
+      fmt::format("{}file=$1 folder=${{1%/*}}\n{}", project_scripts, function);
+  const child_options start{
+      .program = "bash",
+      .arguments = {"--norc", "-euo", "pipefail", "-c", script, "bash", adapter},
+      .search_path = true,
+      .environment = {"BASH_ENV", "LC_ALL=C"},
+      .descriptors = {{STDIN_FILENO, child_options::null_device},
+                      {STDOUT_FILENO, output.get()},
+                      {STDERR_FILENO, child_options::null_device}}};
+  try {
+    if (child_process(start).wait() != 0) return std::nullopt;
+  } catch (const std::system_error&) {
+    return std::nullopt;
+  }
+  const std::string text = readable_text(fmt::format("/proc/self/fd/{}", output.get()));
+  const std::vector<std::string_view> fields = split(text, '\0');
+  return std::vector<std::string>(fields.begin(), fields.end());
+}
 
 bool is_javascript(const path& file) {
   const path type = file.extension();

@@ -214,10 +214,7 @@ std::optional<client_snapshot> inspect_client(const client_choice& client,
     return digest.finish(name);
   }
   if (!client.file.empty()) return inspect_file(client.file, options);
-  word_list words;
-  for (const std::string_view word : split(client.command, ' ')) {
-    if (!word.empty()) words.emplace_back(word);
-  }
+  const word_list words = words_in(client.command, " ");
   if (words.empty() || !has_file(program_file(words.front()))) return std::nullopt;
   return inspect_command(words, options);
 }

@@ -12,8 +12,8 @@ namespace {
 TEST(options, accept_their_presets) {
   for (const lock_kind& kind : kinds()) {
     for (const lock_option& o : kind.options) {
-      EXPECT_TRUE(o.accepts(o.preset)) << kind.name << " " << o.name;
-      EXPECT_FALSE(o.accepts("no such: value")) << kind.name << " " << o.name;
+      EXPECT_TRUE(o.allows(o.preset)) << kind.name << " " << o.name;
+      EXPECT_FALSE(o.allows("no such: value")) << kind.name << " " << o.name;
     }
   }
 }

@@ -266,14 +266,6 @@ task<outcome<replication>> connection::ask_replication(time_limit until, bool to
   co_return *kept;
 }
 
-void connection::write_evalsha(const script& s, int key_count,
-                               const std::vector<argument>& arguments) {
-  std::vector<argument> all{"EVALSHA", s.sha1, key_count};
-  all.insert(all.end(), arguments.begin(), arguments.end());
-  out_.clear();
-  append_command(out_, all);
-}
-
 task<outcome<replicated_reply>> connection::exchange_replicated(time_limit until, bool to_disk,
                                                                 const script& fallback) {
   if (pool_ != nullptr) {

@@ -127,19 +127,6 @@ class connection {
     return exchange_replicated(until, to_disk, s);
   }
 
-  // Both for any number of arguments.
-  task<outcome<reply>> evaluate_all(time_limit until, const script& s, int key_count,
-                                    const std::vector<argument>& arguments) {
-    write_evalsha(s, key_count, arguments);
-    return exchange(until, &s);
-  }
-  task<outcome<replicated_reply>> evaluate_all_synced(time_limit until, bool to_disk,
-                                                      const script& s, int key_count,
-                                                      const std::vector<argument>& arguments) {
-    write_evalsha(s, key_count, arguments);
-    return exchange_replicated(until, to_disk, s);
-  }
-
   // For commands outside of locks: error replies are answers too; throws no_server without answer.
   template <class... Arguments>
   task<reply> demand(time_point deadline, const Arguments&... arguments) {
@@ -212,7 +199,6 @@ class connection {
   task<outcome<reply>> exchange_routed(time_limit until, const script* fallback, errors treatment);
   task<outcome<reply>> exchange_pooled(time_limit until, const script* fallback, errors treatment);
   task<outcome<reply>> resend_to_master(time_limit until, const script* fallback);
-  void write_evalsha(const script& s, int key_count, const std::vector<argument>& arguments);
   task<outcome<replicated_reply>> exchange_replicated(time_limit until, bool to_disk,
                                                       const script& fallback);
   task<outcome<replicated_reply>> exchange_confirmed(time_limit until, replication of_master,

@@ -64,8 +64,7 @@ task<std::error_code> connection::announce(link& to, time_point deadline) {
   std::error_code error;
   if (!to.is_open()) error = co_await to.open(deadline);
   if (error) co_return error;
-  std::string asking;
-  append_command(asking, "ASKING");
+  const std::string asking = encode_command("ASKING");
   error = to.write_now(asking, 1);
   if (!error) ++to.owed();
   co_return error;

@@ -30,12 +30,11 @@ std::error_code too_many_clients() {
 
 link::link(loop& l, const target& where, traffic& count, server what)
     : loop_(l),
-      stream_(l),
+      stream_(l, where.secure),
       where_(where),
       count_(count),
       at_(where.reached_at(where.hosts.front())),
       what_(what) {
-  if (where.secure) secure_ = std::make_unique<tls_stream>(l, where.secure);
   // open() fails during such a link's delays, so they start short.
   if (where.one_of_several) backoff_ = backoff{std::chrono::microseconds{100}};
 }
@@ -47,8 +46,7 @@ void link::share(multiplexers& shared) {
 }
 
 bool link::is_open() const {
-  if (lane_) return lane_->is_open();
-  return secure_ ? secure_->is_open() : stream_.is_open();
+  return lane_ ? lane_->is_open() : stream_.is_open();
 }
 
 // A shared connection always has a reader, which notices when the peer closes it.
@@ -58,8 +56,7 @@ bool link::is_idle(time_point now) const {
 }
 
 task<received> link::receive(time_point deadline) {
-  if (lane_) return lane_->receive(deadline);
-  return secure_ ? secure_->read_some(room_, deadline) : stream_.read_some(room_, deadline);
+  return lane_ ? lane_->receive(deadline) : stream_.read_some(room_, deadline);
 }
 
 void link::close() {
@@ -67,7 +64,6 @@ void link::close() {
   owed_ = 0;
   troubled_ = true;
   if (lane_) return lane_->close();
-  if (secure_) return secure_->close();
   stream_.close();
 }
 
@@ -134,7 +130,7 @@ task<std::error_code> link::open_with_current_password(time_point deadline) {
 
 task<std::error_code> link::connect_and_log_in(const std::string& password, time_point deadline) {
   overdue_ = false;
-  std::error_code error = co_await connect(deadline);
+  std::error_code error = co_await stream_.connect(at_.host, at_.port, deadline);
   if (error) co_return error;
   const bool reconnecting = std::exchange(was_open_, true);
   if (reconnecting) ++count_.reconnects;
@@ -144,7 +140,7 @@ task<std::error_code> link::connect_and_log_in(const std::string& password, time
   close();
   const bool unexplained = error == asio::error::eof || error == std::errc::connection_reset ||
                            error == std::errc::broken_pipe;
-  if (secure_ && unexplained && where_.tls.cert.empty()) co_return closed_after_handshake();
+  if (where_.secure && unexplained && where_.tls.cert.empty()) co_return closed_after_handshake();
   co_return error;
 }
 
@@ -213,8 +209,7 @@ std::size_t link::begin_write(std::string_view bytes, std::size_t commands,
     lane_->send(bytes, commands);
     return bytes.size();
   }
-  const std::size_t written =
-      secure_ ? secure_->write_now(bytes, error) : stream_.write_now(bytes, error);
+  const std::size_t written = stream_.write_now(bytes, error);
   if (error) {
     close();
   } else {
@@ -225,7 +220,7 @@ std::size_t link::begin_write(std::string_view bytes, std::size_t commands,
 }
 
 task<std::error_code> link::finish_write(std::string_view rest, time_point deadline) {
-  const std::error_code error = co_await write_all(rest, deadline);
+  const std::error_code error = co_await stream_.write_all(rest, deadline);
   if (error) close();
   co_return error;
 }

@@ -11,12 +11,10 @@
 #include "drivers/redis/connection/target.hpp"
 #include "drivers/redis/protocol/resp.hpp"
 #include "harness/api/driver.hpp"
-#include "harness/base/async/stream.hpp"
-#include "harness/base/async/tls.hpp"
+#include "harness/base/async/transport.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::redis {
-
 
 class lane;
 class multiplexers;
@@ -91,20 +89,12 @@ class link {
 
   task<std::error_code> open_with_current_password(time_point deadline);
   task<std::error_code> connect_and_log_in(const std::string& password, time_point deadline);
-  task<std::error_code> connect(time_point deadline) {
-    return secure_ ? secure_->connect(at_.host, at_.port, deadline)
-                   : stream_.connect(at_.host, at_.port, deadline);
-  }
-  task<std::error_code> write_all(std::string_view bytes, time_point deadline) {
-    return secure_ ? secure_->write_all(bytes, deadline) : stream_.write_all(bytes, deadline);
-  }
   task<std::error_code> log_in(const std::string& password, bool reconnecting, time_point deadline);
   std::size_t append_login(std::string& out, const std::string& password) const;
 
   loop& loop_;
-  stream stream_;
-  std::unique_ptr<tls_stream> secure_;  // instead of stream_
-  std::unique_ptr<lane> lane_;          // instead of both
+  transport stream_;
+  std::unique_ptr<lane> lane_;  // instead of stream_
   const target& where_;
   traffic& count_;
   host_port at_;

@@ -59,8 +59,7 @@ task<std::optional<host_port>> sentinel_watch::ask() {
       sentinel_.aim_at(where_.reached_at(where_.hosts[failures_ % where_.hosts.size()]));
       error = co_await sentinel_.open(deadline);
     }
-    std::string question;
-    append_topology_query(question, where_);
+    const std::string question = topology_query(where_);
     if (!error && !stopped_) error = co_await sentinel_.ask(question, said, deadline);
   } catch (const no_server&) {
     said = {};  // the sessions report a refused login when they need this sentinel

@@ -128,8 +128,7 @@ subscription::channel& subscription::find_or_add(const std::string& name) {
 void subscription::drop_unused(channel& c) {
   c.permits = 0;
   if (c.asked) {
-    std::string out;
-    append_command(out, sharded() ? "SUNSUBSCRIBE" : "UNSUBSCRIBE", c.name);
+    const std::string out = encode_command(sharded() ? "SUNSUBSCRIBE" : "UNSUBSCRIBE", c.name);
     c.asked = c.confirmed = false;
     if (c.on->to.write_now(out, 1)) return lose_connection(*c.on);
   }
@@ -150,8 +149,7 @@ void subscription::ask_for(channel& c, time_point deadline) {
 }
 
 void subscription::subscribe_to(channel& c) {
-  std::string out;
-  append_command(out, sharded() ? "SSUBSCRIBE" : "SUBSCRIBE", c.name);
+  const std::string out = encode_command(sharded() ? "SSUBSCRIBE" : "SUBSCRIBE", c.name);
   c.asked = true;
   ++c.unanswered;
   if (c.on->to.write_now(out, 1)) lose_connection(*c.on);

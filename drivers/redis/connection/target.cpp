@@ -5,27 +5,11 @@
 #include <algorithm>
 
 #include "drivers/redis/protocol/resp.hpp"
+#include "drivers/target_tls.hpp"
 #include "harness/api/driver.hpp"
 #include "harness/job/target/proxied.hpp"
 
 namespace lockmark::redis {
-namespace {
-
-std::shared_ptr<const tls_context> read_certificates(const config::target& t) {
-  const config::tls_access& tls = t.tls;
-  if (!tls.on) return nullptr;
-  tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name};
-  settings.verify_name = tls.verify_name;
-  settings.key_password = tls.key_password;
-  settings.proxied = config::proxied_servers(t);
-  try {
-    return std::make_shared<tls_context>(settings);
-  } catch (const std::runtime_error& wrong) {
-    throw usage_error(wrong.what());
-  }
-}
-
-}  // namespace
 
 std::string target::name() const {
   std::string text = tls.on ? "rediss" : "redis";
@@ -66,7 +50,7 @@ std::vector<target> parse_targets(std::string_view url) {
                       read->client_parameters.begin()->first);
   }
   target one{*read};
-  one.secure = read_certificates(one);
+  one.secure = load_tls(one.tls, config::proxied_servers(one));
   std::string database = one.path;
   if (one.scheme.ends_with("+sentinel")) {
     one.how = target::form::sentinel;

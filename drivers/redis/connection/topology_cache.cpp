@@ -23,12 +23,9 @@ constexpr duration patience_to_connect = 1s;
 
 }  // namespace
 
-void append_topology_query(std::string& out, const target& where) {
-  if (where.how == form::sentinel) {
-    append_command(out, "SENTINEL", "get-master-addr-by-name", where.path);
-  } else {
-    append_command(out, "CLUSTER", "SLOTS");
-  }
+std::string topology_query(const target& where) {
+  if (where.how != form::sentinel) return encode_command("CLUSTER", "SLOTS");
+  return encode_command("SENTINEL", "get-master-addr-by-name", where.path);
 }
 
 std::string why_no_topology(const target& where, const host_port& from, const reply& said) {
@@ -101,8 +98,7 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
   const bool of_sentinel = where_.how == form::sentinel;
   link asked{loop_, where_, count_, of_sentinel ? link::server::sentinel : link::server::redis};
   asked.aim_at(at);
-  std::string question;
-  append_topology_query(question, where_);
+  const std::string question = topology_query(where_);
   reply said;
   std::error_code error;
   const auto step_by = [&] { return std::min(deadline, loop_.now() + patience_for_one); };
@@ -130,8 +126,7 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
 
 // Once, by the same command as Redisson's client.
 task<void> topology_cache::ask_about_messages(link& asked, time_point deadline) {
-  std::string question;
-  append_command(question, "PUBSUB", "SHARDNUMSUB");
+  const std::string question = encode_command("PUBSUB", "SHARDNUMSUB");
   reply said;
   const std::error_code error = co_await asked.ask(question, said, deadline);
   shards_messages_ = !error && said.is(reply::kind::array);
@@ -171,8 +166,7 @@ task<std::error_code> topology_cache::open_master(link& l, time_point deadline) 
 // If ROLE is unavailable, the sentinels are trusted. A replica then rejects the first write.
 task<std::error_code> topology_cache::confirm_master(link& l, time_point deadline) {
   if (!asks_role_) co_return std::error_code{};
-  std::string question;
-  append_command(question, "ROLE");
+  const std::string question = encode_command("ROLE");
   reply role;
   std::error_code error =
       co_await l.ask(question, role, std::min(deadline, loop_.now() + patience_to_connect));

@@ -23,8 +23,8 @@ struct replication {
   bool to_disk = false;  // WAITAOF can wait until they have a write in their append-only files
 };
 
-// Appends the command that asks a sentinel for the master, or a Cluster node for the slot map.
-void append_topology_query(std::string& out, const target& where);
+// The command that asks a sentinel for the master, or a Cluster node for the slot map.
+std::string topology_query(const target& where);
 
 // Why the reply to that command, from the server at `from`, names no primary.
 std::string why_no_topology(const target& where, const host_port& from, const reply& said);

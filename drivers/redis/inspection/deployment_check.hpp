@@ -1,9 +1,11 @@
 // Checks that one deployment (an address, a primary under Sentinel, or a Cluster) is a single
-// writable store, and names its primaries.
+// writable store, and names its primaries. Also checks that several deployments are independent.
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "drivers/redis/connection/connection.hpp"
 #include "drivers/redis/inspection/primary_poll.hpp"
 #include "drivers/redis/inspection/server_census.hpp"
 #include "harness/api/server_admin.hpp"
@@ -36,8 +38,7 @@ class deployment_check {
   task<cluster_status> inspect_address(inspection depth, time_point deadline);
   task<cluster_status> inspect_announced(inspection depth, time_point deadline);
   task<cluster_status> compare_reports(time_point deadline);
-  task<void> inspect_primary(host_port primary, std::string key, time_point deadline,
-                             cluster_status& status);
+  task<cluster_status> inspect_primary(host_port primary, std::string key, time_point deadline);
   cluster_status judge(const server_census& census, const std::string& subject) const;
 
   loop& loop_;
@@ -52,5 +53,13 @@ class deployment_check {
 
 // Keeps the first defect and the first reason for doubt.
 void merge_into(cluster_status& all, const cluster_status& part);
+
+// The defect of a target that lists these two deployments.
+cluster_status not_independent(const std::string& one, const std::string& other);
+
+// Writes a key through each connection and looks for it through the others, with only SET and DEL.
+// The keys start with `stem`.
+task<cluster_status> check_independence(loop& l, std::vector<connection*> deployments,
+                                        std::string stem, time_point deadline);
 
 }  // namespace lockmark::redis

@@ -100,8 +100,7 @@ task<std::optional<topology_report>> primary_poll::ask(endpoint source, time_poi
   const link::server what = is_sentinel ? link::server::sentinel : link::server::redis;
   const std::unique_ptr<link> asked = co_await dial_.open(source, what, deadline);
   if (!asked) co_return std::nullopt;
-  std::string question;
-  append_topology_query(question, where_);
+  const std::string question = topology_query(where_);
   reply said;
   const std::error_code error = co_await asked->ask(question, said, deadline);
   if (error) {

@@ -15,13 +15,6 @@ constexpr int test_key_lifetime_ms = 10'000;
 // Behind a balancer, a failed connection may have reached only one of the servers.
 constexpr std::size_t failures_until_unreachable = 4;
 
-template <class... Arguments>
-std::string encoded(const Arguments&... arguments) {
-  std::string out;
-  append_command(out, arguments...);
-  return out;
-}
-
 bool is_count(const reply& r, std::int64_t count) {
   return r.is(reply::kind::integer) && r.number == count;
 }
@@ -83,7 +76,8 @@ task<server_census::visit_result> server_census::visit(endpoint to, bool thoroug
   found_server fresh;
   fresh.via = co_await dial_.open(to, link::server::redis, open_by);
   if (!fresh.via) co_return visit_result::unreachable;
-  const std::string info = co_await read_optional(*fresh.via, encoded("INFO"), has_info_, deadline);
+  const std::string info =
+      co_await read_optional(*fresh.via, encode_command("INFO"), has_info_, deadline);
   fresh.id = server_identity::from_info(info);
   for (found_server& known : servers_) {
     if (fresh.id.run_id.empty() || known.id.run_id != fresh.id.run_id) continue;
@@ -134,8 +128,8 @@ task<server_census::visit_result> server_census::compare(found_server& fresh, bo
 // primary from its writable replica, whichever of them is the writer.
 task<server_census::sharing> server_census::test_sharing(found_server& writer, found_server& reader,
                                                          time_point deadline) {
-  const std::string set = encoded("SET", key_, "1", "PX", test_key_lifetime_ms);
-  const std::string del = encoded("DEL", key_);
+  const std::string set = encode_command("SET", key_, "1", "PX", test_key_lifetime_ms);
+  const std::string del = encode_command("DEL", key_);
   const reply written = co_await ask(*writer.via, set, deadline);
   if (!written.is(reply::kind::status)) co_return sharing::unclear;
   const reply deleted = co_await ask(*reader.via, del, deadline);
@@ -154,7 +148,8 @@ task<server_census::sharing> server_census::test_sharing(found_server& writer, f
 
 // Changes nothing, because the key does not exist. False if the reply allows no conclusion.
 task<bool> server_census::test_write(found_server& server, time_point deadline) {
-  const reply r = co_await ask(*server.via, encoded("SET", key_, "1", "XX", "PX", 1), deadline);
+  const reply r =
+      co_await ask(*server.via, encode_command("SET", key_, "1", "XX", "PX", 1), deadline);
   const write_refusal* const refusal = write_refusal_in(r);
   if (refusal == nullptr && r.is(reply::kind::error)) {
     gap_ =
@@ -181,8 +176,8 @@ task<void> server_census::drop_departed(time_point since, time_point deadline) {
 task<void> server_census::name_server(found_server& fresh, endpoint to, time_point deadline) {
   fresh.name = to_string(to.address);
   if (fresh.id.run_id.empty()) co_return;
-  const std::string client =
-      co_await read_optional(*fresh.via, encoded("CLIENT", "INFO"), has_client_info_, deadline);
+  const std::string client = co_await read_optional(*fresh.via, encode_command("CLIENT", "INFO"),
+                                                    has_client_info_, deadline);
   fresh.address = local_address_in(client);
   if (to.address.is_unix_socket()) fresh.address = fresh.name;
   bool is_ambiguous = fresh.address.empty();

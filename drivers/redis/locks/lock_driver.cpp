@@ -15,8 +15,8 @@
 #include "drivers/redis/locks/watchdog.hpp"
 #include "drivers/redis/protocol/replies.hpp"
 #include "drivers/redis/redis.hpp"
+#include "harness/base/async/cleanup.hpp"
 #include "harness/base/async/lanes.hpp"
-#include "harness/base/async/scope.hpp"
 #include "harness/base/process/process.hpp"
 
 namespace lockmark::redis {
@@ -104,7 +104,8 @@ class redis_driver final : public driver {
   std::vector<std::string> permissions() const override { return {acl_command(recipe_, run_)}; }
 
   std::uint64_t connections(const demand& load) const override {
-    std::uint64_t each = std::uint64_t{load.client_connections()} + recipe_.connections_beside;
+    std::uint64_t each = load.client_connections();
+    if (recipe_.channel != nullptr) ++each;  // for the subscriptions
     if (recipe_.watchdog_batch > 0 && watched(run_.options)) {
       each +=
           watchdog::connections_for(load.clients, batch_at(run_.places[0], recipe_.watchdog_batch));
@@ -132,15 +133,9 @@ class redis_driver final : public driver {
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
     opened_ = true;
     std::unique_ptr<lock_session> s = recipe_.make_session(l, run_, who);
-    std::exception_ptr failure;
-    try {
-      co_await s->connect(deadline);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    if (!failure) co_return s;
-    co_await s->lock_session::close();
-    std::rethrow_exception(failure);
+    const auto close = [&] { return s->lock_session::close(); };
+    co_await with_cleanup_on_error(s->connect(deadline), close);
+    co_return s;
   }
 
   task<server_counters> counters(loop& l, time_point deadline) override {
@@ -164,57 +159,37 @@ class redis_driver final : public driver {
   template <class Result>
   task<std::vector<Result>> ask_all(loop& l, time_point deadline, question<Result> what) {
     std::vector<Result> said(run_.places.size());
-    std::vector<std::exception_ptr> failures(run_.places.size());
-    scope asking{l};
-    for (std::size_t i = 0; i < said.size(); ++i) {
-      asking.spawn(ask(l, i, deadline, what, said[i], failures[i]));
-    }
-    co_await asking.join();
-    std::erase(failures, nullptr);
-    if (failures.size() > run_.expendable()) std::rethrow_exception(failures.front());
+    const auto one = [&](std::size_t place) { return ask(l, place, deadline, what, said[place]); };
+    co_await run_.on_each_place(l, one);
     co_return said;
   }
 
   template <class Result>
   task<void> ask(loop& l, std::size_t place, time_point deadline, question<Result> what,
-                 Result& said, std::exception_ptr& failure) {
+                 Result& said) {
     traffic uncounted;
     connection c{l, run_.places[place], uncounted};
-    try {
-      if (run_.expendable() > 0) {
-        co_await c.open(std::min(deadline, l.now() + patience_for_the_expendable));
-      }
-      co_await (this->*what)(l, c, place, deadline, said);
-    } catch (const no_server&) {
-      failure = std::current_exception();
+    if (run_.expendable() > 0) {
+      co_await c.open(std::min(deadline, l.now() + patience_for_the_expendable));
     }
+    co_await (this->*what)(l, c, place, deadline, said);
   }
-
-  template <class Result>
-  using master_question = task<void> (redis_driver::*)(inspector&, std::size_t place, time_point,
-                                                       Result&);
 
   // Inspects the masters concurrently, so that a large or distant Cluster meets the deadline.
   template <class Result>
-  task<std::vector<Result>> inspect_all(loop& l, const std::vector<target>& masters,
-                                        std::size_t place, time_point deadline,
-                                        master_question<Result> what) {
+  task<std::vector<Result>> inspect_all(
+      loop& l, const std::vector<target>& masters, std::size_t place, time_point deadline,
+      task<Result> (redis_driver::*what)(inspector&, std::size_t place, time_point)) {
     std::deque<inspector> servers;
     for (const target& master : masters) servers.emplace_back(l, master, known_[place].commands);
-    std::vector<Result> results(masters.size());
-    std::function<task<void>(std::size_t)> inspect = [&](std::size_t i) {
-      return (this->*what)(servers[i], place, deadline, results[i]);
-    };
-    co_await in_lanes(l, masters.size(), logins_in_all, std::move(inspect));
-    co_return results;
+    const auto inspect = [&](std::size_t i) { return (this->*what)(servers[i], place, deadline); };
+    co_return co_await gather(l, masters.size(), inspect, logins_in_all);
   }
 
-  task<void> prepare_master(inspector& server, std::size_t place, time_point deadline,
-                            description& about) {
-    target& where = run_.places[place];
+  task<description> prepare_master(inspector& server, std::size_t place, time_point deadline) {
     const std::string info = co_await server.info(deadline);
-    co_await server.check_mode(where, info, run_.name_of_lock(0), deadline);
-    about = co_await server.describe(info, deadline);
+    co_await server.check_mode(run_.places[place], info, run_.name_of_lock(0), deadline);
+    description about = co_await server.describe(info, deadline);
     // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
     for (const script& s : run_.scripts) {
       const reply loaded = co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
@@ -222,6 +197,7 @@ class redis_driver final : public driver {
     }
     const reply named = co_await server.ask(deadline, "CLIENT", "SETNAME", "lockmark");
     if (named.is(reply::kind::error)) known_[place].accepts_setname = false;
+    co_return about;
   }
 
   // Describes the first master; loads the scripts into each.
@@ -251,15 +227,16 @@ class redis_driver final : public driver {
     std::optional<finding> cannot_wait;
   };
 
-  task<void> preflight_master(inspector& server, std::size_t, time_point deadline,
-                              master_limits& found) {
+  task<master_limits> preflight_master(inspector& server, std::size_t, time_point deadline) {
+    master_limits found;
     found.limits = co_await server.limits(deadline);
-    if (!run_.can_wait_for_replicas) co_return;
+    if (!run_.can_wait_for_replicas) co_return found;
     auto unable = co_await check_replica_wait(server, recipe_, run_, deadline);
     if (unable && run_.can_wait_for_replicas) {
       run_.can_wait_for_replicas = false;
       found.cannot_wait = std::move(unable);
     }
+    co_return found;
   }
 
   task<void> preflight_at(loop& l, connection& c, std::size_t place, time_point deadline,
@@ -276,8 +253,7 @@ class redis_driver final : public driver {
     const auto each =
         co_await inspect_all(l, masters, place, deadline, &redis_driver::preflight_master);
     for (std::size_t i = 0; i < each.size(); ++i) {
-      for (finding& f : judge_limits(masters[i].name(), each[i].limits, run))
-        found.push_back(std::move(f));
+      found.append_range(judge_limits(masters[i].name(), each[i].limits, run));
       note(found, each[i].cannot_wait);
     }
     auto denied =
@@ -315,17 +291,16 @@ class redis_driver final : public driver {
     done.emplace();
   }
 
-  task<void> count_master(inspector& server, std::size_t, time_point deadline,
-                          server_counters& counted) {
+  task<server_counters> count_master(inspector& server, std::size_t, time_point deadline) {
     const std::string commandstats = co_await server.info(deadline, "commandstats");
     const std::string stats = co_await server.info(deadline);
     if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
-    for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
+    server_counters counted = parse_counters(commandstats, stats);
     add_levels(stats, counted);
     mark_source(counted, std::string{info_field(stats, "run_id")});
     if (const auto cpu_us = main_thread_busy_us(stats))
       counted["cpu_us." + to_string(server.address())] = *cpu_us;
-    if (!has_counters_) co_return;
+    if (!has_counters_) co_return counted;
     const std::string address = to_string(server.address());
     report_process(stats, address, counted);
     report_info(stats, commandstats, commands_of(recipe_, run_), address, counted);
@@ -339,6 +314,7 @@ class redis_driver final : public driver {
     const reply slow_log = co_await server.ask(deadline, "SLOWLOG", "GET", "64");
     slow_logs_[address].add(slow_log);
     slow_logs_[address].report(address, counted);
+    co_return counted;
   }
 
   task<void> counters_at(loop& l, connection& c, std::size_t place, time_point deadline,

@@ -18,8 +18,6 @@ struct recipe {
   std::unique_ptr<lock_session> (*make_session)(loop&, run_data&, const instance&);
   std::array<std::string_view, 4> scripts{};  // run_data::scripts; empty: no further one
   spread over = spread::one_place;
-  // Of each instance to each place, in addition to one per client: for messages.
-  std::uint32_t connections_beside = 0;
   // How many holds one command of its watchdog may renew; 0: it has no watchdog.
   std::size_t watchdog_batch = 0;
   // The names beside a lock on the server that do not expire by themselves, for wipe().

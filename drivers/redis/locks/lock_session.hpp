@@ -53,6 +53,16 @@ enum class spread : std::uint8_t {
   majority,    // a minority may be missing
 };
 
+// Returns the task's no_server error, or null if it succeeds.
+inline task<std::exception_ptr> failure_of(task<void> work) {
+  try {
+    co_await std::move(work);
+  } catch (const no_server&) {
+    co_return std::current_exception();
+  }
+  co_return nullptr;
+}
+
 // Shared by all sessions of a run, and outlives them.
 struct run_data {
   std::vector<target> places;  // at least one
@@ -71,6 +81,15 @@ struct run_data {
 
   // The number of places that may be missing.
   std::size_t expendable() const { return over == spread::majority ? (places.size() - 1) / 2 : 0; }
+
+  // Runs `each` for all places at once. Throws the first place's no_server if more places fail than
+  // are expendable.
+  task<void> on_each_place(loop& l, std::function<task<void>(std::size_t)> each) const {
+    const auto attempt = [&](std::size_t place) { return failure_of(each(place)); };
+    std::vector<std::exception_ptr> failures = co_await gather(l, places.size(), attempt);
+    std::erase(failures, nullptr);
+    if (failures.size() > expendable()) std::rethrow_exception(failures.front());
+  }
 };
 
 // A lease in Redis's unit: whole milliseconds, rounded up.
@@ -112,15 +131,9 @@ class lock_session : public session {
     if (run_.expendable() > 0) {
       who_.login_within = std::min(who_.login_within, patience_for_optional_places);
     }
-    std::vector<std::exception_ptr> failures(places());
-    scope connecting{loop_};
-    for (std::size_t i = 0; i < places(); ++i) {
-      connecting.spawn(connect_to(i, deadline, failures[i]));
-    }
-    co_await connecting.join();
+    const auto connect_place = [&](std::size_t place) { return connect_to(place, deadline); };
+    co_await run_.on_each_place(loop_, connect_place);
     who_.on_login = nullptr;
-    std::erase(failures, nullptr);
-    if (failures.size() > run_.expendable()) std::rethrow_exception(failures.front());
     if (run_.places[0].how != target::form::sentinel) co_return;
     sentinels_ = run_.watches.on(loop_, run_.places[0], run_.scan_interval);
     sentinels_->add(servers_of(0), who_);
@@ -182,17 +195,11 @@ class lock_session : public session {
   traffic sent_;
 
  private:
-  task<void> connect_to(std::size_t place, time_point deadline, std::exception_ptr& failure) {
-    std::function<task<void>(std::size_t)> one = [=, this](std::size_t client) {
-      return log_in(place, client, deadline);
-    };
-    try {
-      const std::size_t count =
-          pools_.empty() ? who_.clients : who_.connections.connections_for(who_.clients);
-      co_await in_lanes(loop_, count, who_.logins, std::move(one));
-    } catch (const no_server&) {
-      failure = std::current_exception();
-    }
+  task<void> connect_to(std::size_t place, time_point deadline) {
+    const std::size_t count =
+        pools_.empty() ? who_.clients : who_.connections.connections_for(who_.clients);
+    return in_lanes(loop_, count, who_.logins,
+                    [=, this](std::size_t client) { return log_in(place, client, deadline); });
   }
 
   task<void> log_in(std::size_t place, std::size_t client, time_point deadline) {

@@ -25,6 +25,7 @@
 #include "drivers/redis/locks/watchdog.hpp"
 #include "drivers/redis/protocol/slot.hpp"
 #include "drivers/redis/redis.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -38,17 +39,11 @@ return 1
 
 enum class release_by : std::uint8_t { script, command, del, compare_then_del };
 
-std::optional<release_by> release_of(std::string_view value) {
-  if (value == "script") return release_by::script;
+release_by release_in(const option_values& options) {
+  const std::string value = found_in(options, "release");
   if (value == "command") return release_by::command;
   if (value == "del") return release_by::del;
-  if (value == "compare_then_del") return release_by::compare_then_del;
-  return std::nullopt;
-}
-
-release_by release_in(const option_values& options) {
-  const auto chosen = options.find("release");
-  return chosen == options.end() ? release_by::script : release_of(chosen->second).value();
+  return value == "compare_then_del" ? release_by::compare_then_del : release_by::script;
 }
 
 bool releases_by_script(const option_values& options) {
@@ -61,15 +56,6 @@ std::optional<std::int64_t> replicas_in(std::string_view text) {
   return count && *count >= 0 && *count <= most ? count : std::nullopt;
 }
 
-bool is_script_way(std::string_view value) {
-  return value == "cached" || value == "loaded";
-}
-
-bool loads_in(const option_values& options) {
-  const auto chosen = options.find("script");
-  return chosen != options.end() && chosen->second == "loaded";
-}
-
 class owner_session final : public lock_session {
  public:
   owner_session(loop& l, run_data& run, const instance& who)
@@ -77,7 +63,7 @@ class owner_session final : public lock_session {
         way_(release_in(run.options)),
         replicas_(replicas_wanted(run.options)),
         has_take_script_(run.scripts.size() > first_other_script),
-        loads_(loads_in(run.options)) {
+        loads_(found_in(run.options, "script") == "loaded") {
     if (loads_ && run.places[0].how == target::form::cluster) {
       throw usage_error(
           "options.script: 'loaded' does not work on a Redis Cluster, because SCRIPT LOAD and "
@@ -318,8 +304,7 @@ lock_option wait_replicas_option() {
 }
 
 std::int64_t replicas_wanted(const option_values& options) {
-  const auto chosen = options.find("wait_replicas");
-  return chosen == options.end() ? 0 : replicas_in(chosen->second).value_or(0);
+  return replicas_in(found_in(options, "wait_replicas")).value_or(0);
 }
 
 outcome<grant> ending_of_undone(const outcome<nothing>& undone) {
@@ -345,8 +330,7 @@ lock_kind set_nx_px() {
                 "atomically in Lua. 'command' does the same with a native command (Valkey 9.0, "
                 "Redis 8.4). 'del' does not check the owner. 'compare_then_del' uses two commands, "
                 "so it can delete another client's lock if the lease expires between them. Only "
-                "'script' needs Lua, also for renewals",
-            .accepts = [](std::string_view v) { return release_of(v).has_value(); }},
+                "'script' needs Lua, also for renewals"},
            wait_replicas_option()},
       .make = make_driver_of<by_set>,
   };
@@ -368,8 +352,7 @@ lock_kind lua() {
             .values = "cached, loaded",
             .preset = "cached",
             .help = "how Lua scripts are run. 'cached' sends one EVALSHA. 'loaded' sends SCRIPT "
-                    "LOAD, SCRIPT EXISTS and EVAL each time, and does not work on a Redis Cluster",
-            .accepts = is_script_way},
+                    "LOAD, SCRIPT EXISTS and EVAL each time, and does not work on a Redis Cluster"},
            watchdog_option(),
            wait_replicas_option()},
       .make = make_driver_of<by_script>,

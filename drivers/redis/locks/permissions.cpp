@@ -3,20 +3,19 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cctype>
 #include <set>
-#include <sstream>
 
 #include "drivers/redis/inspection/server_identity.hpp"
 #include "drivers/redis/locks/owner_lock.hpp"
 #include "drivers/redis/locks/redisson_session.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::redis {
 namespace {
 
 bool has_option(const run_data& run, std::string_view name, std::string_view value) {
-  const auto chosen = run.options.find(name);
-  return chosen != run.options.end() && chosen->second == value;
+  return found_in(run.options, name) == value;
 }
 
 bool syncs_replicas(const recipe& lock, const run_data& run) {
@@ -28,16 +27,13 @@ void add_commands_of(const script& s, std::set<std::string>& commands) {
   constexpr std::string_view call = "redis.call('";
   for (auto at = s.text.find(call); at != s.text.npos; at = s.text.find(call, at)) {
     at += call.size();
-    std::string name = s.text.substr(at, s.text.find('\'', at) - at);
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    commands.insert(std::move(name));
+    commands.insert(lower_case(s.text.substr(at, s.text.find('\'', at) - at)));
   }
 }
 
 std::set<std::string> needed_commands(const recipe& lock, const run_data& run) {
   std::set<std::string> all{"del"};
-  std::istringstream listed{std::string{lock.commands}};
-  for (std::string name; listed >> name;) all.insert(name);
+  all.insert_range(words_in(lock.commands, " "));
   for (const script& s : run.scripts) add_commands_of(s, all);
   const auto add_if = [&all](bool needed, std::initializer_list<const char*> commands) {
     if (needed) all.insert(commands.begin(), commands.end());

@@ -90,7 +90,6 @@ std::vector<std::string> counter_beside(const std::string& lock, const run_data&
 constexpr recipe rlock_recipe{
     .make_session = make_session<redisson_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua},
-    .connections_beside = 1,
     .watchdog_batch = redisson_batch,
     .is_redisson = true,
     .channel = append_channel};
@@ -101,7 +100,6 @@ constexpr recipe spin_recipe{.make_session = make_session<spin_session>,
 constexpr recipe fenced_recipe{
     .make_session = make_session<fenced_session>,
     .scripts = {take_fenced_lua, redisson_give_up_lua, redisson_extend_lua},
-    .connections_beside = 1,
     .watchdog_batch = redisson_batch,
     .beside = counter_beside,
     .is_redisson = true,

@@ -11,20 +11,14 @@ namespace {
 
 constexpr duration settle_limit = std::chrono::milliseconds{500};
 
-std::optional<sync_replicas> sync_of(std::string_view value) {
-  if (value == "check" || value == "true") return sync_replicas::check;
-  if (value == "ignore") return sync_replicas::ignore;
-  if (value == "none" || value == "false") return sync_replicas::none;
-  return std::nullopt;
-}
-
 }  // namespace
 
 // Redisson goes by its configuration: with a single server it never waits for replicas.
 sync_replicas sync_in(const run_data& run) {
   if (run.places[0].how == target::form::single) return sync_replicas::none;
-  const auto wait = run.options.find("wait");
-  return wait == run.options.end() ? sync_replicas::check : sync_of(wait->second).value();
+  const std::string wait = found_in(run.options, "wait");
+  if (wait == "none" || wait == "false") return sync_replicas::none;
+  return wait == "ignore" ? sync_replicas::ignore : sync_replicas::check;
 }
 
 std::vector<lock_option> redisson_options() {
@@ -36,12 +30,13 @@ std::vector<lock_option> redisson_options() {
        .help =
            "whether an acquisition waits for replicas on Sentinel and Cluster targets. 'check' (or "
            "'true') fails the attempt unless a replica confirms it. 'ignore' waits but ignores the "
-           "result, like checkLockSyncedSlaves=false. 'none' (or 'false') does not wait",
-       .accepts = [](std::string_view v) { return sync_of(v).has_value(); }},
-      yes_or_no(
-          "wait_aof", "false",
-          "whether to wait for replicas with WAITAOF, like Redisson 3.52, instead of WAIT, like "
-          "Redisson 4.7. This applies only to Redis 7.2 or later with an append-only file")};
+           "result, like checkLockSyncedSlaves=false. 'none' (or 'false') does not wait"},
+      {.name = "wait_aof",
+       .values = "true, false",
+       .preset = "false",
+       .help = "whether to wait for replicas with WAITAOF, like Redisson 3.52, instead of WAIT, "
+               "like Redisson 4.7. This applies only to Redis 7.2 or later with an append-only "
+               "file"}};
 }
 
 redisson_session::redisson_session(loop& l, run_data& run, const instance& who)
@@ -253,8 +248,8 @@ task<outcome<reply>> redisson_session::extend_all(connection& c, std::vector<rlo
   const auto count = static_cast<int>(keys.size());
   keys.insert(keys.end(), arguments.begin(), arguments.end());
   const script& text = run_.scripts[extend_script];
-  if (sync_ == sync_replicas::none) co_return co_await c.evaluate_all(until, text, count, keys);
-  const auto said = co_await c.evaluate_all_synced(until, to_disk_, text, count, keys);
+  if (sync_ == sync_replicas::none) co_return co_await c.evaluate(until, text, count, keys);
+  const auto said = co_await c.evaluate_synced(until, to_disk_, text, count, keys);
   if (!said.done()) co_return said.without_value<reply>();
   co_return said.value().said;
 }

@@ -9,36 +9,22 @@
 //
 // setnx_expire sets the lease by a second command, EXPIRE: a client that dies between the two keeps
 // the lock for ever. EXPIRE counts whole seconds; a lease is rounded up to them.
-#include <optional>
-
 #include "drivers/redis/locks/lock_driver.hpp"
 #include "drivers/redis/redis.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::redis {
 namespace {
 
-enum class granted_by : std::uint8_t { answer, exists };
-
-std::optional<granted_by> granted_by_of(std::string_view value) {
-  if (value == "answer") return granted_by::answer;
-  if (value == "exists") return granted_by::exists;
-  return std::nullopt;
-}
-
-granted_by granted_by_in(const option_values& options) {
-  const auto chosen = options.find("grant");
-  return chosen == options.end() ? granted_by::answer : granted_by_of(chosen->second).value();
-}
-
 class setnx_session : public lock_session {
  public:
   setnx_session(loop& l, run_data& run, const instance& who)
-      : lock_session(l, run, who), by_(granted_by_in(run.options)) {}
+      : lock_session(l, run, who), asks_exists_(found_in(run.options, "grant") == "exists") {}
 
   task<outcome<grant>> acquire(request r) override {
     const auto said = co_await client(r).command(r, "SETNX", key(r), "1");
     const auto ending = done_if(said, 1, grant{}, refusal::busy);
-    if (by_ == granted_by::answer || !said.done()) co_return ending;
+    if (!asks_exists_ || !said.done()) co_return ending;
     const auto there = co_await client(r).command(r.follow_up(), "EXISTS", key(r));
     // Not asked: what SETNX has set is there all the same.
     if (there.refused() && ending.done()) co_return doubt::connection_lost;
@@ -51,7 +37,7 @@ class setnx_session : public lock_session {
   }
 
  private:
-  const granted_by by_;
+  const bool asks_exists_;
 };
 
 class setnx_expire_session final : public setnx_session {
@@ -91,8 +77,7 @@ lock_kind setnx() {
                    .preset = "answer",
                    .help = "how a client decides that it has acquired the lock. 'answer' uses the "
                            "reply to SETNX. 'exists' is a deliberate bug that only checks whether "
-                           "the key exists, so every client gets the lock",
-                   .accepts = [](std::string_view v) { return granted_by_of(v).has_value(); }}},
+                           "the key exists, so every client gets the lock"}},
       .make = make_driver_of<by_setnx>,
   };
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/base/async/lanes.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -18,14 +19,15 @@ constexpr std::size_t most_connections = 32;
 }  // namespace
 
 lock_option watchdog_option() {
-  return yes_or_no("watchdog", "false",
-                   "whether the client automatically renews a held lock, at intervals of one third "
-                   "of the lease");
+  return {.name = "watchdog",
+          .values = "true, false",
+          .preset = "false",
+          .help = "whether the client automatically renews a held lock, at intervals of one third "
+                  "of the lease"};
 }
 
 bool watched(const option_values& options) {
-  const auto chosen = options.find("watchdog");
-  return chosen != options.end() && chosen->second == "true";
+  return found_in(options, "watchdog") == "true";
 }
 
 std::uint32_t watchdog::connections_for(std::uint32_t clients, std::size_t batch) {

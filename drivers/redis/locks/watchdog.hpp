@@ -19,13 +19,6 @@
 
 namespace lockmark::redis {
 
-// An option that is true or false.
-inline lock_option yes_or_no(std::string_view name, std::string_view preset,
-                             std::string_view help) {
-  constexpr auto accepts = [](std::string_view v) { return v == "true" || v == "false"; };
-  return {name, "true, false", preset, help, accepts};
-}
-
 // The option `watchdog`.
 lock_option watchdog_option();
 

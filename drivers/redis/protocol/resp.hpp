@@ -117,6 +117,13 @@ void append_command(std::string& out, const Arguments&... arguments) {
   command.finish();
 }
 
+template <class... Arguments>
+std::string encode_command(const Arguments&... arguments) {
+  std::string out;
+  append_command(out, arguments...);
+  return out;
+}
+
 // The n-th word of a command in RESP, from 0; empty if it has fewer.
 std::string_view word_of(std::string_view command, int n);
 

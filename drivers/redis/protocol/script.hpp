@@ -22,6 +22,14 @@ void append_evalsha(std::string& out, const script& s, int key_count,
   append_command(out, "EVALSHA", s.sha1, key_count, arguments...);
 }
 
+// The same for a number of arguments that varies.
+inline void append_evalsha(std::string& out, const script& s, int key_count,
+                           const std::vector<argument>& arguments) {
+  std::vector<argument> all{"EVALSHA", s.sha1, key_count};
+  all.append_range(arguments);
+  append_command(out, all);
+}
+
 // The same call as EVAL with the whole text, for a server that has lost its script cache. `evalsha`
 // was written by append_evalsha.
 std::string as_eval(std::string_view evalsha, const script& s);

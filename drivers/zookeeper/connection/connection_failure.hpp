@@ -3,6 +3,9 @@
 
 #include <string>
 #include <string_view>
+#include <system_error>
+
+#include "drivers/zookeeper/connection/servers.hpp"
 
 namespace lockmark::zookeeper {
 
@@ -15,5 +18,10 @@ struct connection_failure {
 
   explicit operator bool() const { return !text.empty(); }
 };
+
+// Whether the peer has closed or reset the connection.
+bool is_hang_up(std::error_code error);
+
+connection_failure explain_error(const server_address& server, std::error_code error);
 
 }  // namespace lockmark::zookeeper

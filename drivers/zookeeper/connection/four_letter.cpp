@@ -1,21 +1,22 @@
 #include "drivers/zookeeper/connection/four_letter.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <utility>
 
-#include "drivers/zookeeper/connection/server_stream.hpp"
-#include "harness/base/async/scope.hpp"
+#include "drivers/zookeeper/connection/connection_failure.hpp"
+#include "harness/base/async/lanes.hpp"
+#include "harness/base/async/transport.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
 constexpr std::size_t longest_answer = 1 << 20;
 
-task<void> ask_into(loop& l, server_address at, std::string word, time_point deadline,
-                    word_answer& answer) {
-  server_stream server(l, at);
-  std::error_code error = co_await server.connect(at.host, deadline);
+task<word_answer> ask_server(loop& l, server_address at, std::string word, time_point deadline) {
+  word_answer answer;
+  transport server(l, at.tls);
+  std::error_code error = co_await server.connect(at.host, at.port, deadline);
   answer.accepted = !error || is_hang_up(error);
   if (!error) error = co_await server.write_all(word, deadline);
   std::string part(4096, '\0');
@@ -28,29 +29,23 @@ task<void> ask_into(loop& l, server_address at, std::string word, time_point dea
   answer.timed_out = error == std::errc::timed_out || (!answer.accepted && l.now() >= deadline);
   if (answer.timed_out) answer.text.clear();
   if (answer.text.empty()) answer.failure = explain_error(at, error).text;
+  co_return answer;
 }
 
 }  // namespace
 
 task<std::vector<word_answer>> ask_all(loop& l, std::vector<server_address> hosts, std::string word,
                                        time_point deadline) {
-  std::vector<word_answer> answers(hosts.size());
-  scope questions{l};
-  for (std::size_t i = 0; i < hosts.size(); ++i)
-    questions.spawn(ask_into(l, hosts[i], word, deadline, answers[i]));
-  co_await questions.join();
-  co_return answers;
+  const auto ask = [&](std::size_t i) { return ask_server(l, hosts[i], word, deadline); };
+  co_return co_await gather(l, hosts.size(), ask);
 }
 
 std::map<std::string, std::string, std::less<>> fields_in(std::string_view text,
                                                           std::string_view separator) {
   std::map<std::string, std::string, std::less<>> fields;
-  while (!text.empty()) {
-    const auto line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    const auto split = line.find(separator);
-    if (split == std::string_view::npos) continue;
-    fields.emplace(line.substr(0, split), line.substr(split + separator.size()));
+  for (const std::string_view line : split(text, '\n')) {
+    const auto at = line.find(separator);
+    if (at != line.npos) fields.emplace(line.substr(0, at), line.substr(at + separator.size()));
   }
   return fields;
 }
@@ -58,9 +53,7 @@ std::map<std::string, std::string, std::less<>> fields_in(std::string_view text,
 std::map<std::string, std::uint64_t> numbers_in(std::string_view text, std::string_view separator) {
   std::map<std::string, std::uint64_t> numbers;
   for (const auto& [name, value] : fields_in(text, separator)) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-    if (error == std::errc{} && end == value.data() + value.size()) numbers.emplace(name, number);
+    if (const auto number = whole_number<std::uint64_t>(value)) numbers.emplace(name, *number);
   }
   return numbers;
 }

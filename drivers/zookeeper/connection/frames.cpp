@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/byte_reader.hpp"
+
 namespace lockmark::zookeeper {
 namespace {
 
@@ -15,78 +17,70 @@ constexpr std::int32_t watches = -8;
 // The server echoes any number. This one is positive and far from those of the C client.
 constexpr std::int32_t sasl_exchange = 0x7ffffffe;
 
-// Reads a message field by field from its beginning; each read returns false if the field is not
-// complete.
-class frame_reader {
- public:
-  explicit frame_reader(std::string_view rest) : rest_(rest) {}
+// A negative length fails like one that is too large.
+std::string_view take_sized(byte_reader& in, std::int32_t length) {
+  return in.take(static_cast<std::uint64_t>(length));
+}
 
-  bool skip(std::size_t bytes) {
-    if (bytes > rest_.size()) return false;
-    rest_.remove_prefix(bytes);
-    return true;
-  }
-  bool number(std::int32_t& value) {
-    if (rest_.size() < 4) return false;
-    std::uint32_t bits = 0;
-    for (int i = 0; i < 4; ++i) bits = bits << 8U | static_cast<unsigned char>(rest_[i]);
-    value = static_cast<std::int32_t>(bits);
-    return skip(4);
-  }
-  bool text() {
-    std::int32_t length = 0;
-    return number(length) && length >= 0 && skip(static_cast<std::size_t>(length));
-  }
-  bool data() {
-    std::int32_t length = 0;
-    if (!number(length)) return false;
-    return length == -1 || (length >= 0 && skip(static_cast<std::size_t>(length)));
-  }
-  bool texts() {
-    constexpr std::int32_t none = -1;
-    std::int32_t count = 0;
-    if (!number(count) || count < none) return false;
-    for (std::int32_t i = 0; i < count; ++i) {
-      if (!text()) return false;
-    }
-    return true;
-  }
-  // One result per deletion and then an end marker. Each starts with a type, a flag that is set
-  // only in the marker, and an error code. A failed result repeats the code.
-  bool deletions() {
-    constexpr std::int32_t deleted = 2;
-    constexpr std::int32_t failed = -1;
-    for (std::size_t n = 0; n <= deletions_per_request; ++n) {
-      std::int32_t type = 0;
-      if (!number(type) || (type != deleted && type != failed) || rest_.empty()) return false;
-      const bool is_marker = rest_.front() != 0;
-      if (is_marker != (n == deletions_per_request)) return false;
-      if (!skip(type == failed && !is_marker ? 9 : 5)) return false;
-    }
-    return true;
-  }
+void skip_text(byte_reader& in) {
+  take_sized(in, in.int32());
+}
 
-  bool read(body what) {
-    switch (what) {
-      case body::nothing: return true;
-      case body::path: return text();
-      case body::path_and_stat: return text() && skip(stat_bytes);
-      case body::stat: return skip(stat_bytes);
-      case body::data_and_stat: return data() && skip(stat_bytes);
-      case body::names: return texts();
-      case body::deletions: return deletions();
-    }
-    return false;
-  }
+// Nothing stands for null.
+std::optional<std::string_view> take_data(byte_reader& in) {
+  const std::int32_t length = in.int32();
+  if (length == -1) return std::nullopt;
+  return take_sized(in, length);
+}
 
- private:
-  std::string_view rest_;
+bool has_names(byte_reader& in) {
+  constexpr std::int32_t none = -1;
+  const std::int32_t count = in.int32();
+  for (std::int32_t i = 0; i < count && in.ok(); ++i) skip_text(in);
+  return count >= none && in.ok();
+}
+
+// One result per deletion and then an end marker. Each starts with a type, a flag that is set only
+// in the marker, and an error code. A failed result repeats the code.
+bool has_deletions(byte_reader& in) {
+  constexpr std::int32_t deleted = 2;
+  constexpr std::int32_t failed = -1;
+  for (std::size_t n = 0; n <= deletions_per_request; ++n) {
+    const std::int32_t type = in.int32();
+    const bool is_marker = in.byte() != 0;
+    if (type != deleted && type != failed) return false;
+    if (is_marker != (n == deletions_per_request)) return false;
+    in.take(type == failed && !is_marker ? 8 : 4);
+  }
+  return in.ok();
+}
+
+bool has_body(byte_reader& in, body what) {
+  if (what == body::names) return has_names(in);
+  if (what == body::deletions) return has_deletions(in);
+  if (what == body::path || what == body::path_and_stat) skip_text(in);
+  if (what == body::data_and_stat) take_data(in);
+  if (what != body::nothing && what != body::path) in.take(stat_bytes);
+  return in.ok();
+}
+
+struct reply_header {
+  std::int32_t request = 0;
+  std::int32_t error = 0;
 };
 
-std::string wrong_in_notification(frame_reader rest) {
-  std::int32_t type = 0;
-  std::int32_t state = 0;
-  if (!rest.number(type) || !rest.number(state) || !rest.text()) return "a truncated notification";
+reply_header take_header(byte_reader& in) {
+  in.take(4);  // the length
+  const std::int32_t request = in.int32();
+  in.take(8);  // the transaction
+  return {.request = request, .error = in.int32()};
+}
+
+std::string wrong_in_notification(byte_reader in) {
+  const std::int32_t type = in.int32();
+  in.take(4);  // the session's state
+  skip_text(in);
+  if (!in.ok()) return "a truncated notification";
   constexpr std::int32_t created = 1;
   constexpr std::int32_t children_changed = 4;
   if (type >= created && type <= children_changed) return "";
@@ -96,33 +90,26 @@ std::string wrong_in_notification(frame_reader rest) {
 }  // namespace
 
 std::optional<std::int64_t> frame_length(std::string_view begin) {
-  std::int32_t length = 0;
-  if (!frame_reader(begin).number(length)) return std::nullopt;
-  return std::int64_t{length} + 4;
+  if (begin.size() < 4) return std::nullopt;
+  return std::int64_t{byte_reader(begin).int32()} + 4;
 }
 
 std::string wrong_in(std::string_view frame, std::optional<body> awaited) {
-  frame_reader rest(frame);
-  std::int32_t length = 0;
-  std::int32_t request = 0;
-  std::int32_t error = 0;
-  constexpr std::size_t transaction = 8;
-  if (!rest.number(length) || !rest.number(request) || !rest.skip(transaction) ||
-      !rest.number(error)) {
-    return "a truncated message";
-  }
-  if (request == notification) return wrong_in_notification(rest);
+  byte_reader in(frame);
+  const auto [request, error] = take_header(in);
+  if (!in.ok()) return "a truncated message";
+  if (request == notification) return wrong_in_notification(in);
   if (request == ping || request == login || request == watches) return "";
   if (!awaited) return fmt::format("a reply to request {}, which was never sent", request);
-  if (error != 0 || rest.read(*awaited)) return "";
+  if (error != 0 || has_body(in, *awaited)) return "";
   return fmt::format("a truncated reply to request {}", request);
 }
 
 bool grants_session(std::string_view frame) {
   constexpr std::size_t length_and_version = 8;
-  frame_reader rest(frame);
-  std::int32_t timeout = 0;
-  return rest.skip(length_and_version) && rest.number(timeout) && timeout > 0;
+  byte_reader in(frame);
+  in.take(length_and_version);
+  return in.int32() > 0;  // the timeout
 }
 
 std::string sasl_request(std::string_view token) {
@@ -136,19 +123,11 @@ std::string sasl_request(std::string_view token) {
 }
 
 std::optional<sasl_reply> parse_sasl_reply(std::string_view frame) {
-  constexpr std::size_t token_offset = 24;
-  frame_reader rest(frame);
-  sasl_reply reply;
-  std::int32_t request = 0;
-  if (!rest.skip(4) || !rest.number(request) || !rest.skip(8) || !rest.number(reply.error))
-    return std::nullopt;
-  if (request != sasl_exchange) return std::nullopt;
-  if (reply.error != 0) return reply;
-  std::int32_t size = 0;
-  if (!rest.number(size) || size < -1) return std::nullopt;
-  if (size == -1) return reply;
-  if (!rest.skip(static_cast<std::size_t>(size))) return std::nullopt;
-  reply.token.emplace(frame.substr(token_offset, static_cast<std::size_t>(size)));
+  byte_reader in(frame);
+  const auto [request, error] = take_header(in);
+  sasl_reply reply{.error = error};
+  if (error == 0) reply.token = take_data(in);
+  if (!in.ok() || request != sasl_exchange) return std::nullopt;
   return reply;
 }
 

@@ -26,7 +26,7 @@ relay::relay(loop& l, server_address server, std::shared_ptr<sasl_client> login)
     : loop_(l),
       address_(std::move(server)),
       login_(std::move(login)),
-      server_(l, address_),
+      server_(l, address_.tls),
       client_(l.context()) {}
 
 task<void> relay::run(std::shared_ptr<relay> self, unique_fd client) {

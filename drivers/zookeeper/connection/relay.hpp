@@ -8,8 +8,9 @@
 #include <memory>
 #include <string>
 
+#include "drivers/zookeeper/connection/connection_failure.hpp"
 #include "drivers/zookeeper/connection/sasl_client.hpp"
-#include "drivers/zookeeper/connection/server_stream.hpp"
+#include "harness/base/async/transport.hpp"
 #include "harness/base/unique_fd.hpp"
 
 namespace lockmark::zookeeper {
@@ -21,7 +22,7 @@ class relay {
 
   // Connects to one of the server's numeric addresses and performs the TLS handshake.
   task<std::error_code> connect(const std::string& address, time_point deadline) {
-    return server_.connect(address, deadline);
+    return server_.connect(address, address_.port, deadline);
   }
 
   // Forwards traffic until either side closes or stop() is called.
@@ -47,7 +48,7 @@ class relay {
   loop& loop_;
   const server_address address_;
   std::shared_ptr<sasl_client> login_;
-  server_stream server_;
+  transport server_;
   asio::basic_stream_socket<asio::ip::tcp, executor> client_;
   bool is_stopped_ = false;
   connection_failure failure_;

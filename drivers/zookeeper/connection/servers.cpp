@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "drivers/target_tls.hpp"
 #include "harness/api/driver.hpp"
-#include "harness/base/async/tls.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/job/target/proxied.hpp"
 
@@ -47,22 +47,6 @@ sasl_mechanism mechanism_of(const config::target& where) {
                     where.client_parameters.begin()->first);
 }
 
-std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const std::string& host) {
-  if (!tls.on) return nullptr;
-  const tls_settings settings{.ca = tls.ca,
-                              .cert = tls.cert,
-                              .key = tls.key,
-                              .verify = tls.verify,
-                              .server_name = tls.server_name.empty() ? host : tls.server_name,
-                              .verify_name = tls.verify_name,
-                              .key_password = tls.key_password};
-  try {
-    return std::make_shared<tls_context>(settings);
-  } catch (const std::runtime_error& wrong) {
-    throw usage_error("{}", wrong.what());
-  }
-}
-
 // A server keeps the name that `nat` translates, whichever address is listed.
 std::string own_name(const config::target& where, const host_port& listed) {
   for (const auto& [server, reached] : where.nat) {
@@ -100,8 +84,10 @@ servers servers_at(std::string_view url) {
     const std::string name = own_name(where, host);
     // ZooKeeper servers expect this constant in place of their name.
     const std::string sasl_host = found.sasl == sasl_mechanism::digest_md5 ? "zk-sasl-md5" : name;
-    found.hosts.push_back({where.reached_at(host), tls_for(where.tls, name),
-                           parameter_or(where, "sasl-host", sasl_host)});
+    config::tls_access tls = where.tls;
+    if (tls.server_name.empty()) tls.server_name = name;
+    found.hosts.push_back(
+        {where.reached_at(host), load_tls(tls), parameter_or(where, "sasl-host", sasl_host)});
   }
   found.chroot = where.path;
   found.user = where.user;

@@ -104,18 +104,6 @@ task<void> control_session::close(time_point deadline) {
   co_await tasks_.join();
 }
 
-task<void> control_session::run_once(work what, time_point deadline) {
-  std::exception_ptr failure;
-  try {
-    co_await connect(deadline);
-    co_await what();
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  co_await close(time_point::max());
-  if (failure) std::rethrow_exception(failure);
-}
-
 std::string control_session::explain(const reply& r, std::string_view action) const {
   if (requires_authentication(r)) {
     return fmt::format(

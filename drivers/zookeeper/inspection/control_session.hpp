@@ -2,13 +2,13 @@
 // exceptions that name the cause and the remedy.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
 #include "drivers/zookeeper/connection/handle.hpp"
 #include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/inspection/quota.hpp"
+#include "harness/base/async/cleanup.hpp"
 
 namespace lockmark::zookeeper {
 
@@ -17,8 +17,6 @@ no_server no_session(const servers& where, const handle& zk, std::string_view di
 
 class control_session {
  public:
-  using work = std::function<task<void>()>;
-
   // Opens no connection. After connect() or try_connect(), close() must be called.
   control_session(loop& l, servers where, std::string root, duration session_timeout);
 
@@ -30,8 +28,13 @@ class control_session {
   task<void> connect(time_point deadline);
   task<void> close(time_point deadline);
 
-  // Connects by the deadline, runs `what`, and closes the session even if that throws.
-  task<void> run_once(work what, time_point deadline);
+  // Connects by the deadline, awaits `work`, and closes the session even if that throws.
+  template <class T>
+  task<T> run_once(task<T> work, time_point deadline) {
+    const auto end = [this] { return close(time_point::max()); };
+    co_await with_cleanup_on_error(connect(deadline), end);
+    co_return co_await with_cleanup(std::move(work), end);
+  }
 
   // Null before the first attempt to connect.
   const std::shared_ptr<handle>& zk() const { return zk_; }

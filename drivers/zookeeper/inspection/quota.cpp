@@ -1,24 +1,21 @@
 #include "drivers/zookeeper/inspection/quota.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
 // `label` includes the equals sign.
 std::optional<std::uint64_t> quota_field(std::string_view text, std::string_view label) {
-  while (!text.empty()) {
-    std::string_view field = text.substr(0, text.find_first_of(",;"));
-    text.remove_prefix(std::min(field.size() + 1, text.size()));
-    if (!field.starts_with(label)) continue;
-    field.remove_prefix(label.size());
+  for (const std::string& word : words_in(text, ",;")) {
+    std::string_view field = word;
+    if (!take_prefix(field, label)) continue;
     if (field.ends_with('=')) field.remove_suffix(1);
-    std::int64_t value = 0;
-    const auto [stop, error] = std::from_chars(field.begin(), field.end(), value);
-    if (error == std::errc{} && stop == field.end() && value >= 0)
-      return static_cast<std::uint64_t>(value);
+    const std::int64_t value = whole_number<std::int64_t>(field).value_or(-1);
+    if (value >= 0) return static_cast<std::uint64_t>(value);
   }
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
 
 #include "harness/base/durability.hpp"
 #include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
 
@@ -33,11 +34,6 @@ std::optional<std::uint64_t> statistic_in(std::string_view text) {
   if (!is_number || !(value >= 0 && value < 1e18) || value != std::floor(value))
     return std::nullopt;
   return static_cast<std::uint64_t>(value);
-}
-
-std::uint64_t statistic_of(const statistics& mntr, const std::string& name) {
-  const auto found = mntr.find(name);
-  return found == mntr.end() ? 0 : found->second;
 }
 
 }  // namespace
@@ -69,7 +65,7 @@ void report_statistics(const statistics& mntr, const std::string& server, server
   const auto report = [&](const std::string& timer, work_kind kind, const char* name) {
     if (!mntr.contains("cnt_" + timer)) return;
     report_work(to, {kind, work_effect::delays_writes, name, server, mntr.at("cnt_" + timer),
-                     1000 * statistic_of(mntr, "sum_" + timer)});
+                     1000 * found_in(mntr, "sum_" + timer)});
   };
   report("fsynctime", work_kind::log_sync, "the log sync");
   report("quorum_ack_latency", work_kind::replication, "waiting for a quorum of the members");
@@ -89,7 +85,7 @@ std::string_view durability_of(std::span<const statistics> servers) {
     if (!mntr.contains("cnt_fsynctime")) continue;
     if (mntr.at("cnt_fsynctime") > 0) {
       found = durability::each_change;
-    } else if (statistic_of(mntr, "cnt_sync_processor_queue_flush_time_ms") > 0) {
+    } else if (found_in(mntr, "cnt_sync_processor_queue_flush_time_ms") > 0) {
       return "as the kernel writes";
     }
   }
@@ -98,14 +94,14 @@ std::string_view durability_of(std::span<const statistics> servers) {
 
 void pause_totals::add(const statistics& mntr) {
   if (!mntr.contains("cnt_jvm_pause_time_ms")) return;
-  const reading now{mntr.at("cnt_jvm_pause_time_ms"), statistic_of(mntr, "sum_jvm_pause_time_ms")};
+  const reading now{mntr.at("cnt_jvm_pause_time_ms"), found_in(mntr, "sum_jvm_pause_time_ms")};
   const std::optional<reading> before = std::exchange(last_, now);
   // The counters start again after a restart or `srst`.
   if (!before || now.samples <= before->samples || now.late_ms < before->late_ms) return;
   const std::uint64_t late_ms = now.late_ms - before->late_ms;
   if (late_ms <= usual_lateness_ms * (now.samples - before->samples)) return;
   // The longest sample since the server started. The Prometheus provider does not report it.
-  const std::uint64_t max_ms = statistic_of(mntr, "max_jvm_pause_time_ms");
+  const std::uint64_t max_ms = found_in(mntr, "max_jvm_pause_time_ms");
   const std::uint64_t longest_ms = max_ms > 0 ? std::min(max_ms, late_ms) : late_ms;
   const std::uint64_t count = (late_ms + longest_ms / 2) / longest_ms;
   pauses_.events += count;

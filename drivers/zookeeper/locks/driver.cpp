@@ -4,16 +4,20 @@
 
 #include <algorithm>
 #include <atomic>
+#include <memory>
 #include <utility>
+#include <vector>
 
+#include "drivers/zookeeper/connection/handle.hpp"
 #include "drivers/zookeeper/connection/paths.hpp"
-#include "drivers/zookeeper/connection/relay_cost.hpp"
 #include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/connection/tree.hpp"
 #include "drivers/zookeeper/inspection/control_session.hpp"
 #include "drivers/zookeeper/inspection/inspect.hpp"
 #include "drivers/zookeeper/inspection/preflight.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
+#include "harness/base/async/tls.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/process/process.hpp"
 #include "harness/base/whole_number.hpp"
 
@@ -34,14 +38,56 @@ duration timeout_or_preset(duration asked) {
   return asked > duration{} ? asked : preset_session_timeout;
 }
 
-void add_finding(std::vector<finding>* found, std::optional<finding> f) {
-  if (f) found->push_back(std::move(*f));
+void add_finding(std::vector<finding>& found, std::optional<finding> f) {
+  if (f) found.push_back(std::move(*f));
 }
 
 // zkCli.sh splits its input at spaces, and has quotes but no escapes.
 std::string cli_argument(const std::string& text) {
   if (text.find(' ') == std::string::npos) return text;
   return fmt::format("{0}{1}{0}", text.find('"') == std::string::npos ? '"' : '\'', text);
+}
+
+constexpr std::size_t min_relay_samples = 5;
+constexpr std::size_t max_relay_samples = 200;
+constexpr duration relay_sampling_time = std::chrono::milliseconds(250);
+
+std::string security_of(const servers& where) {
+  std::vector<std::string> parts;
+  if (where.uses_tls())
+    parts.emplace_back(where.hosts.front().tls->settings().cert.empty() ? "TLS" : "mutual TLS");
+  if (where.uses_sasl()) parts.push_back(fmt::format("SASL {}", name_of(where.sasl)));
+  return joined(parts, {}, " and ");
+}
+
+// The security in use, and the relay's cost under the name "relay", which reports show. Empty if
+// the target needs no relay. Sends reads for about a quarter of a second. REQUIRES: nobody else
+// uses `zk`.
+// A sample is the time of a request minus the time that the relay waited for the server. It leaves
+// out encryption, which every TLS client pays for, and includes the C client's own work.
+task<description> describe_relay(loop& l, servers where, std::shared_ptr<handle> zk,
+                                 time_point deadline) {
+  description is;
+  if (!where.needs_relay()) co_return is;
+  is.emplace_back("zookeeper.security", security_of(where));
+  std::vector<duration> added;
+  const time_point enough = l.now() + relay_sampling_time;
+  while (added.size() < min_relay_samples ||
+         (added.size() < max_relay_samples && l.now() < enough)) {
+    const time_point began = l.now();
+    const reply r = co_await zk->exists(zk->root(), nullptr, deadline);
+    const std::optional<duration> at_server = zk->last_server_time();
+    if (!at_server || (!r.ok() && r.ended != status::no_node && r.ended != status::no_rights))
+      break;
+    added.push_back(l.now() - began - *at_server);
+  }
+  if (added.empty()) co_return is;
+  std::ranges::sort(added);
+  const std::chrono::duration<double, std::micro> median = added[added.size() / 2];
+  is.emplace_back("relay", fmt::format("{:.0f} us per request for {} (median of {} requests before "
+                                       "the load), included in all latencies",
+                                       median.count(), security_of(where), added.size()));
+  co_return is;
 }
 
 class zookeeper_driver final : public driver {
@@ -61,29 +107,20 @@ class zookeeper_driver final : public driver {
     if (nodes_ == run_nodes::unknown) nodes_ = run_nodes::none;
 
     duration granted{};
-    description security;
     const time_point created_by = deadline + creating_within;
     control_session control(l, where_, root_, preset_session_timeout);
     co_await control.check_reachable(deadline);
-    const control_session::work create = [&] {
-      granted = control.zk()->session_timeout();
-      return create_and_measure(l, control, created_by, security);
-    };
-    co_await control.run_once(create, deadline);
+    const description security =
+        co_await control.run_once(create_and_measure(l, control, created_by, granted), deadline);
     description is = co_await describe(l, granted, created_by);
     is.insert(is.end(), security.begin(), security.end());
     co_return is;
   }
 
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
-    std::vector<finding> found;
     load.session_timeout = timeout_or_preset(load.session_timeout);
     control_session control(l, where_, root_, load.session_timeout);
-    const control_session::work check = [&] {
-      return check_load(l, control, load, deadline, &found);
-    };
-    co_await control.run_once(check, deadline);
-    co_return found;
+    co_return co_await control.run_once(check_load(l, control, load, deadline), deadline);
   }
 
   // A dedicated root needs no change to an existing ACL, which setAcl would replace. Below it the
@@ -105,8 +142,7 @@ class zookeeper_driver final : public driver {
   task<void> wipe(loop& l, time_point deadline) override {
     if (nodes_ == run_nodes::none) co_return;
     control_session control(l, where_, root_, preset_session_timeout);
-    const control_session::work remove = [&] { return control.delete_run(run_, deadline); };
-    co_await control.run_once(remove, deadline);
+    co_await control.run_once(control.delete_run(run_, deadline), deadline);
   }
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
@@ -170,10 +206,11 @@ class zookeeper_driver final : public driver {
     return paths;
   }
 
-  task<void> create_and_measure(loop& l, control_session& control, time_point deadline,
-                                description& security) {
+  task<description> create_and_measure(loop& l, control_session& control, time_point deadline,
+                                       duration& granted) {
+    granted = control.zk()->session_timeout();
     co_await create_or_undo(l, control, deadline);
-    security = co_await describe_relay(l, where_, control.zk(), deadline);
+    co_return co_await describe_relay(l, where_, control.zk(), deadline);
   }
 
   task<void> create_or_undo(loop& l, control_session& control, time_point deadline) {
@@ -216,8 +253,9 @@ class zookeeper_driver final : public driver {
   }
 
   // `control` has requested the same session timeout as the run's sessions will.
-  task<void> check_load(loop& l, control_session& control, demand load, time_point deadline,
-                        std::vector<finding>* found) {
+  task<std::vector<finding>> check_load(loop& l, control_session& control, demand load,
+                                        time_point deadline) {
+    std::vector<finding> found;
     const auto zk = control.zk();
     const std::uint64_t sessions = std::uint64_t{load.instances} + 1;  // one for the run's marker
     // A socket and its duplicate (handle.cpp), and the relay's two sockets.
@@ -228,8 +266,8 @@ class zookeeper_driver final : public driver {
     const std::vector<std::string> trial{run_ + "/preflight"};
     const reply created = co_await create_all(l, zk, trial, node_kind::ephemeral, deadline);
     if (!created.ok()) {
-      found->push_back({true, control.explain(created, fmt::format("create nodes in {}", run_))});
-      co_return;
+      found.push_back({true, control.explain(created, fmt::format("create nodes in {}", run_))});
+      co_return found;
     }
     co_await zk->remove(trial.front(), deadline);
 
@@ -248,14 +286,15 @@ class zookeeper_driver final : public driver {
     if (!where_.chroot.empty()) {
       const reply chroot = co_await read_node(zk, where_.chroot, deadline);
       if (chroot.text == parent_tag) {
-        found->push_back({false, fmt::format("the chroot {} did not exist, so lockmark created it "
-                                             "temporarily: check its spelling in the URL",
-                                             where_.chroot)});
+        found.push_back({false, fmt::format("the chroot {} did not exist, so lockmark created it "
+                                            "temporarily: check its spelling in the URL",
+                                            where_.chroot)});
       }
     }
     const time_point soon = deadline - (deadline - l.now()) / 4;
     const auto more = co_await check_servers(l, where_, sessions, zk->local_address(), soon);
-    found->insert(found->end(), more.begin(), more.end());
+    found.append_range(more);
+    co_return found;
   }
 
   // 0 if no session could be opened.

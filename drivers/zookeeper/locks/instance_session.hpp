@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "drivers/zookeeper/connection/handle.hpp"
+#include "drivers/zookeeper/locks/nodes.hpp"
 #include "drivers/zookeeper/locks/parents.hpp"
 #include "harness/base/backoff.hpp"
 
@@ -28,10 +29,11 @@ struct session_setup {
 
 class instance_session : public session {
  public:
-  instance_session(loop& l, session_setup setup)
+  instance_session(loop& l, const instance& who, session_setup setup)
       : loop_(l),
         tasks_(l),
         parents_(tasks_, setup.run, setup.container_limit),
+        nodes_(l, tasks_, parents_, who.id),
         setup_(std::move(setup)),
         zk_(handle::open(l, tasks_, setup_.where)) {}
 
@@ -52,6 +54,8 @@ class instance_session : public session {
   std::string server() const override { return lockmark::to_string(zk_->server()); }
 
  protected:
+  using owner_of_key = std::pair<std::uint32_t, std::uint32_t>;  // request::key, request::client
+
   // The connected session, or a new one if the old one has ended; null if the deadline passed
   // first.
   task<std::shared_ptr<handle>> live_session(time_point deadline) {
@@ -90,6 +94,7 @@ class instance_session : public session {
   loop& loop_;
   scope tasks_;
   parents parents_;
+  node_maker nodes_;
 
  private:
   // The library delays reconnects within a session. The back-off here is for sessions that end

@@ -11,14 +11,12 @@
 #include <vector>
 
 #include "drivers/zookeeper/locks/instance_session.hpp"
-#include "drivers/zookeeper/locks/nodes.hpp"
 
 namespace lockmark::zookeeper {
 
 class node_session : public instance_session {
  public:
-  node_session(loop& l, const instance& who, session_setup setup)
-      : instance_session(l, std::move(setup)), nodes_(l, tasks_, parents_, who.id) {}
+  using instance_session::instance_session;
 
   task<outcome<grant>> acquire(request r) final;
   task<outcome<grant>> renew(request r) final;
@@ -54,15 +52,12 @@ class node_session : public instance_session {
   // map from threads to their LockData). False: it acquires one more.
   virtual bool reentrant() const { return false; }
 
-  node_maker nodes_;
-
  private:
   struct hold {
     std::vector<node> nodes;
     grant granted{};
     std::uint32_t depth = 1;
   };
-  using owner_of_key = std::pair<std::uint32_t, std::uint32_t>;  // request::key, request::client
 
   hold* find_hold(const request& r);
   task<outcome<nothing>> release_held(request r);

@@ -7,7 +7,6 @@
 
 #include "drivers/zookeeper/locks/driver.hpp"
 #include "drivers/zookeeper/locks/instance_session.hpp"
-#include "drivers/zookeeper/locks/nodes.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 
 namespace lockmark::zookeeper {
@@ -15,8 +14,7 @@ namespace {
 
 class persistent_session final : public instance_session {
  public:
-  persistent_session(loop& l, const instance& who, session_setup setup)
-      : instance_session(l, std::move(setup)), nodes_(l, tasks_, parents_, who.id) {}
+  using instance_session::instance_session;
 
   task<outcome<grant>> acquire(request r) override {
     const auto zk = co_await live_session(r.deadline);
@@ -65,7 +63,6 @@ class persistent_session final : public instance_session {
     grant granted{};
     bool certain = true;  // false: the node may exist, or belong to another client
   };
-  using owner_of_key = std::pair<std::uint32_t, std::uint32_t>;  // request::key, request::client
 
   std::string path(const request& r) const { return path_of(r) + "/lock"; }
 
@@ -84,7 +81,6 @@ class persistent_session final : public instance_session {
     co_return co_await zk->remove(mine, r);
   }
 
-  node_maker nodes_;
   std::map<owner_of_key, hold> holds_;
 };
 

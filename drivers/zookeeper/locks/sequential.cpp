@@ -18,44 +18,20 @@
 // create __WRIT__, getChildren; create __READ__, getChildren, delete __WRIT__; delete __READ__
 //
 // All three are reentrant.
-#include <optional>
-
 #include "drivers/zookeeper/locks/driver.hpp"
 #include "drivers/zookeeper/locks/node_session.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
-
-enum class held_as : std::uint8_t { taken, downgraded, downgraded_behind_others };
-
-std::optional<held_as> held_as_of(std::string_view value) {
-  if (value == "write") return held_as::taken;
-  if (value == "downgraded") return held_as::downgraded;
-  if (value == "downgraded_5.4") return held_as::downgraded_behind_others;
-  return std::nullopt;
-}
-
-held_as held_as_in(const option_values& options) {
-  const auto chosen = options.find("hold");
-  return chosen == options.end() ? held_as::taken : held_as_of(chosen->second).value();
-}
-
-bool is_watch(std::string_view value) {
-  return value == "data" || value == "exists";
-}
-
-bool watches_by_exists(const option_values& options) {
-  const auto chosen = options.find("watch");
-  return chosen != options.end() && chosen->second == "exists";
-}
 
 template <const queue_kind& queue>
 class queue_session final : public node_session {
  public:
   queue_session(loop& l, const instance& who, session_setup setup)
       : node_session(l, who, setup),
-        watch_(watches_by_exists(setup.options) ? &handle::exists : &handle::get) {}
+        watch_(found_in(setup.options, "watch") == "exists" ? &handle::exists : &handle::get) {}
 
  private:
   bool reentrant() const override { return true; }
@@ -72,7 +48,9 @@ class queue_session final : public node_session {
 class writer_session final : public node_session {
  public:
   writer_session(loop& l, const instance& who, session_setup setup)
-      : node_session(l, who, setup), held_as_(held_as_in(setup.options)) {}
+      : node_session(l, who, setup),
+        downgrades_(found_in(setup.options, "hold").starts_with("downgraded")),
+        keeps_place_(found_in(setup.options, "hold") == "downgraded") {}
 
  private:
   bool reentrant() const override { return true; }
@@ -81,7 +59,7 @@ class writer_session final : public node_session {
                             std::vector<node>& taken) override {
     taken.push_back(nodes_.plan(zk, path_of(r)));
     const auto entered = co_await enter(writer_queue, taken.back(), r);
-    if (!entered.done() || held_as_ == held_as::taken) co_return entered;
+    if (!entered.done() || !downgrades_) co_return entered;
     const auto changed = co_await downgrade(taken, r);
     if (!changed.done()) co_return changed.without_value<grant>();
     co_return entered;
@@ -90,7 +68,7 @@ class writer_session final : public node_session {
   // `held` is the writer's node before, and the reader's after. Awaited at once by its owner.
   task<outcome<nothing>> downgrade(std::vector<node>& held, call_limits until) {
     node reader = nodes_.plan(held[0].zk, held[0].parent);
-    if (held_as_ == held_as::downgraded) reader.sequence = number_in(held[0].path);
+    if (keeps_place_) reader.sequence = number_in(held[0].path);
     const auto created = co_await nodes_.create(reader, reader_queue.lock_name, until);
     if (!created.done()) {
       const auto undone = co_await give_up_all(held, refusal::unavailable, until);
@@ -116,7 +94,8 @@ class writer_session final : public node_session {
     co_return given_up.without_value<nothing>();
   }
 
-  const held_as held_as_;
+  const bool downgrades_;
+  const bool keeps_place_;  // the reader's node gets the number of the writer's
 };
 
 }  // namespace
@@ -138,8 +117,7 @@ lock_kind sequential() {
                    .preset = "data",
                    .help = "how a waiter watches the node ahead of its own. 'data' calls "
                            "getData(), as Curator does. 'exists' calls exists(), which leaks a "
-                           "watch if that node has just been deleted",
-                   .accepts = is_watch}},
+                           "watch if that node has just been deleted"}},
       .make = make_driver_of<queue_session<mutex_queue>>,
   };
 }
@@ -179,8 +157,8 @@ lock_kind write() {
                    .help = "the lock that the client keeps during the hold time. 'write' keeps the "
                            "write lock. 'downgraded' downgrades it to a read lock, which still "
                            "blocks writers. 'downgraded_5.4' reproduces a bug in Curator 5.4 and "
-                           "earlier, in which the downgrade lets the next writer acquire the lock",
-                   .accepts = [](std::string_view v) { return held_as_of(v).has_value(); }}},
+                           "earlier, in which the downgrade lets the next writer acquire the "
+                           "lock"}},
       .make = make_driver_of<writer_session>,
       .readers = "zookeeper/read",
   };

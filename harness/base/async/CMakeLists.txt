@@ -4,7 +4,7 @@ lockmark_library(lm_async OPTIMIZE O2 ALSO_IN_DEBUG
   credentials.cpp
   USES lm_base lm_time Threads::Threads)
 lockmark_test(async_test SOURCES async_test.cpp lanes_test.cpp socket_watch_test.cpp
-  wait_queue_test.cpp login_test.cpp
+  cleanup_test.cpp wait_queue_test.cpp login_test.cpp
   USES lm_async LABELS unit threaded)
 lockmark_test(frames_test SOURCES frames_test.cpp USES lm_async LABELS unit)
 lockmark_test(stream_test SOURCES stream_test.cpp USES lm_async LABELS unit threaded)

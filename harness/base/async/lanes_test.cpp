@@ -1,11 +1,11 @@
-#include "harness/base/async/lanes.hpp"
-
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <stdexcept>
 #include <vector>
 
+#include "harness/base/async/lanes.hpp"
 #include "harness/base/async/scope.hpp"
 
 namespace lockmark {
@@ -39,6 +39,20 @@ TEST_F(lanes, hold_so_many_at_a_time) {
   run(10, 4);
   EXPECT_EQ(begun, (std::vector<std::size_t>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}));
   EXPECT_EQ(most, 4);
+  EXPECT_EQ(clock.now(), time_point{3s});
+}
+
+TEST_F(lanes, gather_results_in_order_however_the_tasks_end) {
+  const auto square = [](loop& on, std::size_t i) -> task<std::size_t> {
+    co_await on.sleep_for(std::chrono::seconds(3 - i));
+    co_return i * i;
+  };
+  const auto each = [&](std::size_t i) { return square(l, i); };
+  const auto check = [](task<std::vector<std::size_t>> squares) -> task<void> {
+    const std::vector<std::size_t> found = co_await std::move(squares);
+    EXPECT_THAT(found, testing::ElementsAre(0, 1, 4));
+  };
+  run_to_end(l, check(gather(l, 3, each)));
   EXPECT_EQ(clock.now(), time_point{3s});
 }
 

@@ -1,9 +1,11 @@
-#include "drivers/zookeeper/connection/server_stream.hpp"
+#include "drivers/zookeeper/connection/connection_failure.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+
+#include "harness/base/async/tls.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
