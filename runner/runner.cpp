@@ -466,7 +466,8 @@ void runner::save_index() {
   ledger_.note_error("the index could not be written");
 }
 
-void runner::save_run(executed& done, nlohmann::ordered_json content) {
+void runner::save_run(executed& done) {
+  nlohmann::ordered_json content = stored::content_of(done.written);
   // A run that could not be saved has already reported it.
   if (done.is_saved && !cli::save(done.folder / "run.json", run::dump(content))) {
     ledger_.note_error("run.json could not be written");

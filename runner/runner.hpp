@@ -116,8 +116,8 @@ class runner {
 
   void save(const std::string& name, const std::string& text);
   void save_index();
-  // Replaces the run.json of a finished run.
-  void save_run(executed& done, nlohmann::ordered_json content);
+  // Replaces the run.json of a finished run with its record, after a change to that.
+  void save_run(executed& done);
   // Reports of a thousand runs take seconds to render. This is false until the runs since the last
   // save() have taken ten times as long as that save.
   bool is_time_to_save() const;

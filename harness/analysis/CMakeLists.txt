@@ -11,9 +11,9 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
     diagnosis/loss_causes.cpp diagnosis/nodes.cpp diagnosis/outages.cpp diagnosis/progress_rules.cpp
     diagnosis/recoveries.cpp diagnosis/server_causes.cpp diagnosis/shortfalls.cpp
     diagnosis/standby.cpp diagnosis/time_account.cpp diagnosis/unserved_findings.cpp
-    diagnosis/wait_analysis.cpp diagnosis/writes.cpp saving/attempts_json.cpp saving/client_json.cpp
-    saving/folder.cpp saving/load_json.cpp saving/result_json.cpp saving/result_sections.cpp
-    saving/verdict_json.cpp saving/waits_json.cpp
+    diagnosis/wait_analysis.cpp diagnosis/writes.cpp saving/attempt_sections.cpp
+    saving/folder.cpp saving/load_sections.cpp saving/result_json.cpp saving/result_sections.cpp
+    saving/verdict_sections.cpp saving/wait_sections.cpp
   USES lm_measure lm_verdict nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE saving/build_info.cpp)
 add_dependencies(lm_result lm_revision)

@@ -6,7 +6,7 @@
 // ignores its timeout if it had more overdue grants than attempts that gave up in time.
 #include <algorithm>
 
-#include "harness/analysis/json_values.hpp"
+#include "harness/analysis/sections.hpp"
 #include "harness/job/operations.hpp"
 
 namespace lockmark::run {
@@ -42,15 +42,15 @@ bool ignores_timeout(const result& r, std::int64_t overdue) {
 
 }  // namespace
 
-json late_grants_section(const result& r) {
+stored::run_record::late_grants_section late_grants_section(const result& r) {
   const stats::histogram& overruns = r.totals.overruns;
   const std::int64_t overdue = overruns.count() - count_within(overruns, explained_overrun_ns(r));
   const bool is_ignored = ignores_timeout(r, overdue);
   const std::int64_t late =
       std::max(static_cast<std::int64_t>(r.totals.late_grants), is_ignored ? overdue : 0);
-  return {{"count", late},
-          {"max_overrun_ns", late > 0 ? json(overruns.max_ns()) : json()},
-          {"timeout_ignored", is_ignored}};
+  return {.count = late,
+          .max_overrun_ns = late > 0 ? stored::time(exact_time(overruns.max_ns())) : std::nullopt,
+          .timeout_ignored = is_ignored};
 }
 
 }  // namespace lockmark::run

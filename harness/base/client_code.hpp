@@ -14,7 +14,7 @@ struct code_part {
   std::string name;     // a path relative to the adapter's folder, or a library
   std::string version;  // of a dependency; may be empty
   std::string digest;   // 16 hexadecimal digits
-  LOCKMARK_FIELDS(kind, name, version, digest)
+  LOCKMARK_FIELDS(kind, name, or_null(version), digest)
 
   bool operator==(const code_part&) const = default;
 };
@@ -25,7 +25,8 @@ struct client_code {
   std::vector<code_part> parts;
   // Why the parts may not cover all code. With any entry, the fingerprint is partial.
   std::vector<std::string> gaps;
-  LOCKMARK_FIELDS(name, fingerprint, parts, gaps)
+  bool partial() const { return !gaps.empty(); }
+  LOCKMARK_FIELDS(name, fingerprint, partial(), gaps, parts)
 };
 
 }  // namespace lockmark

@@ -11,7 +11,6 @@
 #include "harness/output/html/page.hpp"
 #include "harness/output/metrics/results.hpp"
 #include "harness/output/run/run_text.hpp"
-#include "harness/output/testing/edited.hpp"
 #include "studies/audit/report/formats.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
@@ -197,10 +196,8 @@ TEST_P(agreement, of_a_run_and_its_row) {
   verdicts::ledger more;
   more.record(added_);
   report::recorded_run run = passing_run();
-  {
-    report::edited changed(run);
-    verdicts::add_conclusion(changed.content, more);
-  }
+  verdicts::add_conclusion(run, more);
+  run = {run.name, stored::content_of(run)};
   EXPECT_EQ(run.content().at("conclusion").at("grade"), expected_.grade);
   EXPECT_EQ(run.content().at("conclusion").at("exit_status"), expected_.exit_status);
 

@@ -193,10 +193,9 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   if (done.sent_to_gate) return 0;
   if (!gate && runs.host().starts_processes() && should_record_requests(done.result)) {
     runs.announce(plan.row, "recording the requests of one cycle and one hand-off");
-    nlohmann::ordered_json content = done.written.content();
-    content["waits"]["requests"] = record_requests(c.known, where, done.result);
+    done.written.waits.requests = record_requests(c.known, where, done.result);
     runs.clear_progress();
-    runs.save_run(done, std::move(content));
+    runs.save_run(done);
   }
   if (g.what_if) what_if::experiment(runs, plan, {target, budget, g.output.quiet}, done);
 

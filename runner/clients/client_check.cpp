@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "harness/analysis/saving/client_json.hpp"
+#include "harness/analysis/stored/decode.hpp"
 #include "harness/analysis/verdict/ledger.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/process/interrupts.hpp"
@@ -104,8 +104,8 @@ std::string code_differences(const client_code& code, const std::string& here,
 }
 
 option_values with_expected_code(option_values options, const client_code& code) {
-  options[expected_code_option] = run::client_section(code).dump(
-      -1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
+  options[expected_code_option] =
+      stored::encode(code).dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
   return options;
 }
 
@@ -114,7 +114,7 @@ std::function<void()> take_code_check(run::assignment& a) {
   if (option.empty()) return {};
   const auto section = nlohmann::ordered_json::parse(option.mapped(), nullptr, false);
   return [choice = choice_of(a.lock, a.options, a.target),
-          expected = run::read_client_section(section).value_or(client_code{})] {
+          expected = stored::decode_usable<client_code>(section)] {
     check_agent_code(choice, expected);
   };
 }

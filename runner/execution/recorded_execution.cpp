@@ -67,15 +67,16 @@ class recorded_execution {
  private:
   void add_limits(run::result& measured, executed& done) const {
     const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
-    nlohmann::ordered_json content = done.written.content();
-    judge_limits(request_.limits, measured, ended_early, content);
+    const auto judged = [&](const report::recorded_run& run) {
+      return stored::content_of(judge_limits(request_.limits, measured, ended_early, run));
+    };
+    nlohmann::ordered_json content = judged(done.written);
     try {
       write_whole_file(done.folder / "run.json", run::dump(content));
     } catch (const file_error& e) {
       if (std::exchange(done.is_saved, false)) {
         mark_as_failed(measured, e.what());
-        content = run::to_json(measured);
-        judge_limits(request_.limits, measured, ended_early, content);
+        content = judged({"", run::to_json(measured)});
       }
     }
     done.written = {done.written.name, std::move(content)};
@@ -114,13 +115,12 @@ class recorded_execution {
     if (!begun_ || sent_to_gate_ || so_far == 0 || so_far < 10 * saved_violations_) return;
     saved_violations_ = so_far;
     try {
-      nlohmann::ordered_json content = report::read_run(folder_->path()).content();
-      content["verdict"]["held"] = false;
-      content["verdict"]["violations"] = so_far;
-      content["safety"]["certain_violations"] = so_far;
-      content["conclusion"] = verdicts::conclusion_json(
-          verdicts::conclude(verdicts::ledger_of_run(stored::load_run(content))));
-      write_whole_file(folder_->path() / "run.json", run::dump(content));
+      report::recorded_run saved = report::read_run(folder_->path());
+      saved.verdict.held = false;
+      saved.verdict.violations = saved.safety.certain_violations = so_far;
+      saved.conclusion =
+          verdicts::conclusion_record(verdicts::conclude(verdicts::ledger_of_run(saved)));
+      write_whole_file(folder_->path() / "run.json", run::dump(stored::content_of(saved)));
     } catch (const std::runtime_error&) {
       return;  // the end of the run meets the same problem and reports it
     }

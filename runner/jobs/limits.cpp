@@ -23,7 +23,7 @@ bool overloads_its_keys(const run::result& r) {
 }
 
 // All limits in one word and one text: those that are worst off.
-nlohmann::ordered_json limits_section(const verdicts::ledger& found, bool is_noisy) {
+stored::run_record::limits_section limits_section(const verdicts::ledger& found, bool is_noisy) {
   using verdicts::state;
   const state worst = found.has(verdicts::kind::limit, state::refuted)   ? state::refuted
                       : found.has(verdicts::kind::limit, state::unknown) ? state::unknown
@@ -33,10 +33,10 @@ nlohmann::ordered_json limits_section(const verdicts::ledger& found, bool is_noi
   };
   const auto why = [](const verdicts::obligation& o) { return text_of(o.why); };
   const std::string text = joined(distinct(found.where(is_worst).all(), why), {}, "; ");
-  if (worst == state::refuted) return {{"verdict", "FAILED"}, {"text", text}};
-  if (worst == state::unknown) return {{"verdict", "UNDECIDED"}, {"text", text}};
+  if (worst == state::refuted) return {"FAILED", text};
+  if (worst == state::unknown) return {"UNDECIDED", text};
   const char* const noise = is_noisy ? " although the host was noisy, which only adds latency" : "";
-  return {{"verdict", "PASSED"}, {"text", fmt::format("every limit was met{}: {}", noise, text)}};
+  return {"PASSED", fmt::format("every limit was met{}: {}", noise, text)};
 }
 
 }  // namespace
@@ -61,12 +61,11 @@ void check_limit_operations(const std::vector<gate::threshold>& limits, const co
   }
 }
 
-void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
-                  bool ended_early, nlohmann::ordered_json& content) {
+stored::run_record judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
+                  bool ended_early, const report::recorded_run& run) {
   using verdicts::state;
   const bool trusts_timings = r.verdict.valid || r.verdict.invalid_only_for_errors ||
                               (r.verdict.only_noise && overloads_its_keys(r));
-  const report::recorded_run run{"", content};
   verdicts::ledger found;
   for (const gate::threshold& limit : limits) {
     verdicts::obligation one{.of = verdicts::kind::limit, .subject = limit.name()};
@@ -88,8 +87,10 @@ void judge_limits(const std::vector<gate::threshold>& limits, const run::result&
     }
     found.record(std::move(one));
   }
-  content["limits"] = limits_section(found, !r.verdict.valid);
-  verdicts::add_conclusion(content, found);
+  stored::run_record judged = run.record();
+  judged.limits = limits_section(found, !r.verdict.valid);
+  verdicts::add_conclusion(judged, found);
+  return judged;
 }
 
 std::function<bool(const run::live_view&)> watch_limits(std::vector<gate::threshold> limits) {

@@ -7,6 +7,7 @@
 
 #include "harness/analysis/result.hpp"
 #include "harness/output/limits/threshold.hpp"
+#include "harness/output/rows/read.hpp"
 
 namespace lockmark::cli {
 
@@ -21,10 +22,10 @@ std::vector<gate::threshold> read_limits(const limit_texts& texts);
 // Throws usage_error if a limit names an operation that the job does not have.
 void check_limit_operations(const std::vector<gate::threshold>& limits, const config::job& job);
 
-// Judges the limits, and adds them and the verdict that follows to `content`, the run.json of `r`.
+// Judges the limits. Returns `run`, the record of `r`, with them and the verdict that follows.
 // `ended_early`: the run was stopped because it seemed unable to meet a limit.
-void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
-                  bool ended_early, nlohmann::ordered_json& content);
+stored::run_record judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
+                  bool ended_early, const report::recorded_run& run);
 
 // Returns, once a second, whether a limit is certain to be broken; empty without limits.
 std::function<bool(const run::live_view&)> watch_limits(std::vector<gate::threshold> limits);

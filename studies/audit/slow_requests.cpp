@@ -17,7 +17,6 @@ namespace {
 
 using audit::request_log;
 using audit::timed_message;
-using ordered_json = nlohmann::ordered_json;
 
 std::string time_phrase(duration d) {
   return report::duration_text(d.count());
@@ -115,18 +114,20 @@ std::string explain_log(const request_log& log, const run::result& r) {
   return explain_call(log, "acquire", log.acquire_took);
 }
 
-ordered_json messages_json(const std::vector<timed_message>& all, time_point origin) {
+std::vector<stored::request> request_records(const std::vector<timed_message>& all,
+                                             time_point origin) {
   constexpr std::size_t most_messages = 30;
   constexpr std::size_t longest_text = 120;
-  ordered_json list = ordered_json::array();
+  std::vector<stored::request> list;
   for (const timed_message& m : all) {
     if (list.size() == most_messages) break;
-    list.push_back({{"call", m.call},
-                    {"at_ns", (m.sent - origin).count()},
-                    {"duration_ns", m.took ? ordered_json(m.took->count()) : ordered_json()},
-                    {"notification", m.is_notification},
-                    {"server", m.server},
-                    {"text", shortened(m.text, longest_text)}});
+    list.push_back(
+        {.call = std::string(m.call),
+         .at_ns = static_cast<double>((m.sent - origin).count()),
+         .duration_ns = m.took.transform([](duration d) { return stored::time_value{d.count()}; }),
+         .notification = m.is_notification,
+         .server = m.server,
+         .text = shortened(m.text, longest_text)});
   }
   return list;
 }
@@ -159,15 +160,18 @@ bool should_record_requests(const run::result& r) {
          r.job.faults.empty() && interrupts() == 0;
 }
 
-ordered_json record_requests(const catalogue& known, resolved_target& where, const run::result& r) {
+stored::waits_section::requests_section record_requests(const catalogue& known,
+                                                        resolved_target& where,
+                                                        const run::result& r) {
   const std::optional<request_log> found = log_of(known, where, r);
   const request_log log = found.value_or(request_log{});
   const std::string text =
       found ? explain_log(log, r)
             : "the traffic cannot be read, because the target has no TCP address";
-  return {{"text", text},
-          {"lone", log.is_opaque ? ordered_json::array() : messages_json(log.lone, log.lone_began)},
-          {"handoff", messages_json(log.handoff, log.release_began)}};
+  return {.text = text,
+          .lone = log.is_opaque ? std::vector<stored::request>{}
+                                : request_records(log.lone, log.lone_began),
+          .handoff = request_records(log.handoff, log.release_began)};
 }
 
 }  // namespace lockmark::cli

@@ -2,9 +2,8 @@
 // proxy.
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include "harness/analysis/result.hpp"
+#include "harness/analysis/stored/run_record.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/servers/resolved_target.hpp"
 
@@ -14,7 +13,8 @@ namespace lockmark::cli {
 bool should_record_requests(const run::result& r);
 
 // The value of `waits.requests` in run.json. Its text says so if the traffic cannot be read.
-nlohmann::ordered_json record_requests(const catalogue& known, resolved_target& where,
-                                       const run::result& r);
+stored::waits_section::requests_section record_requests(const catalogue& known,
+                                                        resolved_target& where,
+                                                        const run::result& r);
 
 }  // namespace lockmark::cli

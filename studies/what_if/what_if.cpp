@@ -218,14 +218,13 @@ class experimenter {
 void experiment(cli::runner& runs, const cli::planned_run& plan, const request& asked,
                 cli::executed& done) {
   experimenter e(runs, plan, asked, done);
-  nlohmann::ordered_json content = done.written.content();
-  content["what_if"] = stored::encode(e.run(done.result));
+  done.written.what_if = e.run(done.result);
   if (!e.failures().all().empty()) {
     verdicts::ledger kept = verdicts::ledger_of_run(done.written).where(verdicts::is_kept_with_run);
     for (const verdicts::obligation& failure : e.failures().all()) kept.record(failure);
-    verdicts::add_conclusion(content, kept);
+    verdicts::add_conclusion(done.written, kept);
   }
-  runs.save_run(done, std::move(content));
+  runs.save_run(done);
 }
 
 }  // namespace lockmark::what_if

@@ -44,9 +44,8 @@ std::vector<finding_rule> finding_rules() {
         "harness/analysis/", "runner/", "studies/"},
        // These make the bottleneck, or show it.
        {"harness/analysis/bottleneck.", "harness/analysis/result.hpp",
-        "harness/analysis/saving/load_json.cpp", "harness/analysis/saving/result_json.cpp",
-        "studies/audit/slow_requests.cpp", "studies/capacity/report/report_json.cpp",
-        "studies/capacity/report/report_summary.cpp"},
+        "harness/analysis/saving/verdict_sections.cpp", "studies/audit/slow_requests.cpp",
+        "studies/capacity/report/report_json.cpp", "studies/capacity/report/report_summary.cpp"},
        "reads the bottleneck, which is advice; decide by the evidence instead"},
   };
 }

@@ -5,7 +5,7 @@
 #include "harness/analysis/diagnosis/loss_causes.hpp"
 #include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
-#include "harness/analysis/json_values.hpp"
+#include "harness/analysis/sections.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/job/operations.hpp"
 
@@ -62,13 +62,6 @@ message describe_losses(const stock_audit& audit, const std::vector<std::string>
   return losses;
 }
 
-json conflicts_json(const error_counts& conflicts) {
-  json all = json::array();
-  for (const auto& each : conflicts.texts)
-    all.push_back({{"text", each.text}, {"count", each.count}});
-  return all;
-}
-
 // Whether a queue built up that chance and the length of one operation do not explain. With enough
 // clients, the lock can keep up with the arrivals while the database does not.
 bool commits_fell_behind(const result& r) {
@@ -83,7 +76,7 @@ bool commits_fell_behind(const result& r) {
   return due - static_cast<double>(w.commits) > in_progress + (3 * std::sqrt(due));
 }
 
-json operation_quantiles(const result& r) {
+stored::latencies operation_quantiles(const result& r) {
   write_totals w = r.totals.writes;
   w.failed.merge(r.totals.failed_response.times);
   const auto failed = r.responses().censored + static_cast<std::int64_t>(w.endings.unsuccessful());
@@ -159,48 +152,42 @@ std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
                ns};
 }
 
-json writes_section(const result& r) {
-  if (!r.job.writes()) return {};
+stored::writes_section writes_section(const result& r) {
   const write_totals& w = r.totals.writes;
   const stock_audit audit(r);
-  const auto if_counted = [&r](std::uint64_t n) { return r.rows.counted ? json(n) : json(); };
-  json counts;
-  for (std::size_t i = 0; i < write_ending_names.size(); ++i)
-    counts[std::string(write_ending_names.at(i))] = w.endings.counts.at(i);
-  json server = json::object();
-  for (const auto& [name, value] : r.rows.server) server[name] = value;
-  const bool hides_retries = r.client && w.retries == 0;
   const auto causes = loss_causes(r, audit.overwritten > 0, audit.missing > 0);
-  const bool lost_none = r.rows.counted && r.rows.counted->commits > 0 && audit.lost() == 0;
-  const std::optional<message> protection = lost_none ? protection_of(r) : std::nullopt;
-  const bool has_calls = w.calls && !r.lock_has.has(feature::optimistic);
-  return {{"mode", config::text_form<config::write_mode>::print(r.job.write)},
-          {"target", r.rows.target},
-          {"has_lock", r.rows.place != row_place::only_rows},
-          {"control", r.rows.is_control},
-          {"stock", r.job.stock > 0 ? json(r.job.stock) : json()},
-          {"counts", std::move(counts)},
-          {"fell_behind", commits_fell_behind(r)},
-          {"selling_s", selling_time_s(r)},
-          {"retries_per_attempt",
-           hides_retries
-               ? json()
-               : ratio(static_cast<double>(w.retries),
-                       static_cast<double>(r.attempts() - w.endings[write_ending::sold_out]))},
-          {"write_p50_ns", has_calls ? json(w.calls->value_at_quantile(0.5)) : json()},
-          {"pool_wait_mean_ns", has_calls ? json(w.pool_wait_ns / w.calls->count()) : json()},
-          {"operation", operation_quantiles(r)},
-          {"acknowledged_updates", w.acknowledged_rows},
-          {"doubtful_updates", w.doubtful_rows},
-          {"stored_updates", if_counted(r.rows.counted.value_or(stock_totals{}).commits)},
-          {"lost_updates", if_counted(audit.lost())},
-          {"overwritten_in_doubt", if_counted(audit.overwritten_in_doubt)},
-          {"oversold", r.job.stock > 0 ? if_counted(audit.oversold) : json()},
-          {"message", audit.lost() > 0 ? message_json(describe_losses(audit, causes)) : json()},
-          {"causes", causes},
-          {"protection", protection ? message_json(*protection) : json()},
-          {"conflicts", conflicts_json(w.conflicts)},
-          {"server", std::move(server)}};
+  stored::writes_section s;
+  s.mode = config::text_form<config::write_mode>::print(r.job.write);
+  s.target = r.rows.target;
+  s.has_lock = r.rows.place != row_place::only_rows;
+  s.control = r.rows.is_control;
+  s.stock = r.job.stock;
+  std::size_t next = 0;
+  stored::for_each_field(s.counts,
+                         [&](std::string_view, auto& n) { n = w.endings.counts.at(next++); });
+  s.fell_behind = commits_fell_behind(r);
+  s.selling_s = selling_time_s(r);
+  if (const bool hides_retries = r.client && w.retries == 0; !hides_retries)
+    s.retries_per_attempt = ratio(w.retries, r.attempts() - w.endings[write_ending::sold_out]);
+  if (w.calls && !r.lock_has.has(feature::optimistic)) {
+    s.write_p50_ns = exact_time(w.calls->value_at_quantile(0.5));
+    s.pool_wait_mean_ns = exact_time(w.pool_wait_ns / w.calls->count());
+  }
+  s.operation = operation_quantiles(r);
+  s.acknowledged_updates = w.acknowledged_rows;
+  s.doubtful_updates = w.doubtful_rows;
+  if (r.rows.counted) {
+    s.stored_updates = r.rows.counted->commits;
+    s.lost_updates = audit.lost();
+    s.overwritten_in_doubt = audit.overwritten_in_doubt;
+    if (r.job.stock > 0) s.oversold = audit.oversold;
+    if (r.rows.counted->commits > 0 && audit.lost() == 0) s.protection = protection_of(r);
+  }
+  if (audit.lost() > 0) s.message = describe_losses(audit, causes);
+  s.causes = causes;
+  s.conflicts = counted_texts(w.conflicts);
+  s.server = r.rows.server;
+  return s;
 }
 
 }  // namespace lockmark::run

@@ -5,14 +5,15 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "harness/analysis/json_values.hpp"
 #include "harness/analysis/saving/result_json.hpp"
+#include "harness/analysis/sections.hpp"
 #include "harness/job/redaction.hpp"
 
 namespace lockmark::run {
 namespace {
 
 namespace fs = std::filesystem;
+using stored::json;
 constexpr const char* latency_name = "latency.hlog";
 constexpr const char* timeline_name = "timeline.jsonl";
 constexpr const char* history_name = "history.edn";
@@ -63,7 +64,7 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
   if (i.scheduled > 0) line["scheduled"] = i.scheduled;
   const auto add_quantile = [&](const char* name, series s, double q) {
     const stats::attempts all = i.all_attempts(s);
-    line[name] = all.count() == 0 ? json() : time_ns(all.at_quantile(q));
+    line[name] = all.count() == 0 ? json() : stored::encode(time_of(all.at_quantile(q)));
     if (q < 1 && all.at_quantile(q).refused) line["refused_metrics"].push_back(name);
   };
   add_quantile("response_p50_ns", series::response, 0.5);
@@ -74,14 +75,12 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
   if (i.has_writes()) {
     line["committed"] = i.writes.endings[write_ending::committed];
     for (const auto& [name, q] : {std::pair("operation_p50_ns", 0.5), {"operation_p99_ns", 0.99}}) {
-      line[name] = i.latency_at(q).value_ns > 0 ? time_ns(i.latency_at(q)) : json();
+      const stats::quantile_ns latency = i.latency_at(q);
+      line[name] = latency.value_ns > 0 ? stored::encode(time_of(latency)) : json();
     }
   }
-  const auto add_lag = [&](const char* name, series s) {
-    line[name] = i[s].empty() ? json() : json(i[s].value_at_quantile(0.99));
-  };
-  add_lag("timer_lag_p99_ns", series::timer_lag);
-  add_lag("loop_lag_p99_ns", series::loop_lag);
+  line["timer_lag_p99_ns"] = stored::encode(quantile_of(i[series::timer_lag], 0.99));
+  line["loop_lag_p99_ns"] = stored::encode(quantile_of(i[series::loop_lag], 0.99));
   return line.dump() + "\n";
 }
 

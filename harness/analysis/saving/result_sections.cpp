@@ -1,11 +1,12 @@
-// Two sections of run.json: who was granted the lock; and where the figures come from, which is the
-// build, the host, the server and the whole job.
+// The sections of a run's record about who was granted the lock, and about where the figures come
+// from: the build, the hosts, the server and the whole job.
+#include <fmt/core.h>
 #include <gnu/libc-version.h>
 
 #include <algorithm>
 
-#include "harness/analysis/json_values.hpp"
 #include "harness/analysis/saving/build_info.hpp"
+#include "harness/analysis/sections.hpp"
 #include "harness/job/redaction.hpp"
 
 namespace lockmark::run {
@@ -14,33 +15,22 @@ namespace {
 // With more clients the list would be most of the file.
 constexpr std::size_t most_clients_listed = 1000;
 
-// Of the client that was granted the smallest share of its attempts.
-json worst_success(const result& r) {
-  const auto& worst = r.found.clients.lowest_success;
-  if (!worst) return {};
-  return {{"client", worst->client},
-          {"attempts", worst->attempts},
-          {"granted", worst->granted},
-          {"rate", static_cast<double>(worst->granted) / static_cast<double>(worst->attempts)}};
-}
-
 // Of the client whose p99 is highest.
-json worst_response(const result& r) {
-  const auto& worst = r.found.clients.highest_p99;
-  json list = json::array();
-  if (worst) {
-    list.push_back({{"q", 0.99},
-                    {"n", worst->attempts},
-                    {"supported", worst->supported},
-                    {"refused", worst->supported && worst->value.refused},
-                    {"value_ns", worst->supported ? time_ns(worst->value) : json()}});
+stored::fairness_section::client_response worst_response(const result& r) {
+  stored::fairness_section::client_response s;
+  if (r.found.clients.too_many_for_quantiles) {
+    s.why_unknown =
+        fmt::format("more than {} clients", stats::client_outcomes::most_with_quantiles);
   }
-  return {{"client", worst ? json(worst->client) : json()},
-          {"quantiles", std::move(list)},
-          {"why_unknown", r.found.clients.too_many_for_quantiles
-                              ? json(fmt::format("more than {} clients",
-                                                 stats::client_outcomes::most_with_quantiles))
-                              : json()}};
+  const auto& worst = r.found.clients.highest_p99;
+  if (!worst) return s;
+  s.client = worst->client;
+  s.quantiles = {{.q = 0.99,
+                  .n = worst->attempts,
+                  .supported = worst->supported,
+                  .refused = worst->supported && worst->value.refused}};
+  if (worst->supported) s.quantiles[0].value_ns = time_of(worst->value);
+  return s;
 }
 
 // Among many keys, most are granted too rarely to have an index of their own. The grants of each
@@ -61,20 +51,78 @@ double jain_of_run(const result& r) {
   return sum * sum / (static_cast<double>(r.found.grants_by_client.size()) * squares);
 }
 
-json build_json() {
+stored::fairness_section fairness_section(const result& r) {
+  const stats::fairness_totals& f = r.found.fairness;
+  stored::fairness_section s;
+  if (!r.job.ramps_clients()) {
+    s.jain_run = number(jain_of_run(r));
+    s.jain_windowed = number(f.jain_windowed());
+  }
+  s.windows = static_cast<std::uint64_t>(f.windows());
+  s.owner_change_share = number(f.owner_change_share());
+  s.working_set_size = number(f.working_set_size());
+  s.grants_to_reacquire_median = quantile_of(f.reacquire_distance(), 0.5);
+  s.bypass_p99 = quantile_of(f.bypass(), 0.99);
+  s.bypass_max = quantile_of(f.bypass(), 1);
+  if (const auto& by_client = r.found.grants_by_client; !by_client.empty()) {
+    if (r.attempts() > 0 || f.longest_wait_ns() > 0) s.longest_wait_ns = longest_client_wait_ns(r);
+    s.grants_per_client_min = std::ranges::min(by_client);
+    s.grants_per_client_max = std::ranges::max(by_client);
+    if (by_client.size() <= most_clients_listed) s.grants_per_client = by_client;
+    s.clients_without_grant = std::ranges::count(by_client, 0U);
+  }
+  if (const auto& worst = r.found.clients.lowest_success) {
+    s.worst_success = {.client = worst->client,
+                       .attempts = static_cast<std::uint64_t>(worst->attempts),
+                       .granted = static_cast<std::uint64_t>(worst->granted),
+                       .rate = ratio(worst->granted, worst->attempts)};
+  }
+  s.worst_response = worst_response(r);
+  s.starvation = r.starvation();
+  return s;
+}
+
+stored::run_record::load_host host_section(const load_host& h) {
+  return {.agent = h.name,
+          .host = h.host,
+          .cores = number(h.cores),
+          .participants = {h.participants.begin(), h.participants.end()},
+          .clock = {.offset_ns = h.clock_offset_ns,
+                    .exchanges = h.clock_exchanges,
+                    .breaks = h.clock_breaks,
+                    .error_p50_ns = quantile_of(h.clock_error, 0.5),
+                    .error_p99_ns = quantile_of(h.clock_error, 0.99),
+                    .error_max_ns = quantile_of(h.clock_error, 1)},
+          .late_ns = h.late_ns,
+          .lost = h.lost,
+          .relayed = h.relayed};
+}
+
+stored::provenance_section provenance_section(const result& r) {
   const build_info b = this_build();
-  const bool known = b.git_revision != "unknown";
-  return {{"lockmark_version", b.version},
-          {"git_revision", known ? json(b.git_revision) : json()},
-          {"git_dirty", known ? json(b.git_dirty) : json()},
-          {"compiler", b.compiler},
-          {"build_type", text(b.build_type)},
-          {"sanitizers", text(b.sanitizers)},
-          {"assertions", b.assertions},
-          {"libraries",
-           {{"glibc", gnu_get_libc_version()},
-            {"fmt", fmt::format("{}.{}.{}", FMT_VERSION / 10000, FMT_VERSION / 100 % 100,
-                                FMT_VERSION % 100)}}}};
+  const config::job open = config::redacted(r.job);
+  stored::provenance_section s;
+  s.lockmark_version = b.version;
+  if (b.git_revision != "unknown") s.git_revision = b.git_revision;
+  s.git_dirty = b.git_dirty;
+  s.compiler = b.compiler;
+  s.build_type = b.build_type;
+  s.sanitizers = b.sanitizers;
+  s.assertions = b.assertions;
+  s.libraries = {{"glibc", gnu_get_libc_version()},
+                 {"fmt", fmt::format("{}.{}.{}", FMT_VERSION / 10000, FMT_VERSION / 100 % 100,
+                                     FMT_VERSION % 100)}};
+  s.host = {.name = r.host.host_name,
+            .kernel = r.host.kernel,
+            .cpu_model = r.host.cpu_model,
+            .cores = r.host.cores,
+            .clock_source = r.host.clock_source,
+            .load_average_before = r.host.cores > 0 ? number(r.host.load_average) : std::nullopt};
+  s.server = r.server_is;
+  s.preflight = r.preflight;
+  s.lock_options = {open.options.begin(), open.options.end()};
+  s.job = config::print_job(open);
+  return s;
 }
 
 }  // namespace
@@ -89,76 +137,10 @@ std::int64_t longest_client_wait_ns(const result& r) {
                    r.client && !has_backlog ? r.totals.longest_uncounted.value_ns : 0});
 }
 
-json fairness_section(const result& r) {
-  const stats::fairness_totals& f = r.found.fairness;
-  const auto of = [](const stats::histogram& h, double q) {
-    return h.empty() ? json() : json(h.value_at_quantile(q));
-  };
-  const auto& by_client = r.found.grants_by_client;
-  json j;
-  j["jain_run"] = r.job.ramps_clients() ? json() : number(jain_of_run(r));
-  j["jain_windowed"] = r.job.ramps_clients() ? json() : number(f.jain_windowed());
-  j["windows"] = f.windows();
-  j["owner_change_share"] = number(f.owner_change_share());
-  j["working_set_size"] = number(f.working_set_size());
-  j["grants_to_reacquire_median"] = of(f.reacquire_distance(), 0.5);
-  j["bypass_p99"] = of(f.bypass(), 0.99);
-  j["bypass_max"] = of(f.bypass(), 1);
-  const bool has_waits = r.attempts() > 0 || f.longest_wait_ns() > 0;
-  j["longest_wait_ns"] = has_waits && !by_client.empty() ? json(longest_client_wait_ns(r)) : json();
-  j["grants_per_client_min"] =
-      by_client.empty() ? json() : json(*std::min_element(by_client.begin(), by_client.end()));
-  j["grants_per_client_max"] =
-      by_client.empty() ? json() : json(*std::max_element(by_client.begin(), by_client.end()));
-  j["grants_per_client"] =
-      by_client.empty() || by_client.size() > most_clients_listed ? json() : json(by_client);
-  j["clients_without_grant"] = by_client.empty() ? json() : json(std::ranges::count(by_client, 0U));
-  j["worst_success"] = worst_success(r);
-  j["worst_response"] = worst_response(r);
-  j["starvation"] = messages_json(r.starvation());
-  return j;
-}
-
-json hosts_section(const result& r) {
-  json all = json::array();
-  for (const load_host& h : r.hosts) {
-    const auto error = [&](double q) {
-      return h.clock_error.empty() ? json() : json(h.clock_error.value_at_quantile(q));
-    };
-    all.push_back({{"agent", h.name},
-                   {"host", text(h.host)},
-                   {"cores", number(h.cores)},
-                   {"participants", h.participants},
-                   {"clock",
-                    {{"offset_ns", h.clock_offset_ns},
-                     {"exchanges", h.clock_exchanges},
-                     {"breaks", h.clock_breaks},
-                     {"error_p50_ns", error(0.5)},
-                     {"error_p99_ns", error(0.99)},
-                     {"error_max_ns", error(1)}}},
-                   {"late_ns", h.late_ns},
-                   {"lost", h.lost},
-                   {"relayed", h.relayed}});
-  }
-  return all;
-}
-
-json provenance_section(const result& r) {
-  json server;
-  for (const auto& [name, value] : r.server_is) server[name] = value;
-  const config::job open = config::redacted(r.job);
-  json j = build_json();
-  j["host"] = {{"name", text(r.host.host_name)},
-               {"kernel", text(r.host.kernel)},
-               {"cpu_model", text(r.host.cpu_model)},
-               {"cores", r.host.cores > 0 ? json(r.host.cores) : json()},
-               {"clock_source", text(r.host.clock_source)},
-               {"load_average_before", r.host.cores > 0 ? number(r.host.load_average) : json()}};
-  j["server"] = std::move(server);
-  j["preflight"] = r.preflight;
-  j["lock_options"] = open.options;
-  j["job"] = config::print_job(open);
-  return j;
+void add_context_sections(const result& r, stored::run_record& to) {
+  to.fairness = fairness_section(r);
+  for (const load_host& h : r.hosts) to.hosts.push_back(host_section(h));
+  to.provenance = provenance_section(r);
 }
 
 }  // namespace lockmark::run

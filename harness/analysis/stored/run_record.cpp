@@ -57,6 +57,10 @@ run_record load_run(const json& content) {
   return r;
 }
 
+json content_of(const run_record& run) {
+  return encode(run);
+}
+
 string value_named(const named<string>& all, std::string_view name) {
   const auto found = std::ranges::find(all, name, &named<string>::value_type::first);
   return found == all.end() ? "" : found->second;

@@ -445,16 +445,15 @@ ledger ledger_of_run(const stored::run_record& run) {
   return run_evidence(run, read_obligations(run.conclusion).where(is_kept_with_run)).read();
 }
 
-void add_conclusion(nlohmann::ordered_json& content, const ledger& limits) {
-  const stored::run_record run = stored::load_run(content);
+void add_conclusion(stored::run_record& run, const ledger& limits) {
   const ledger found = run_evidence(run, limits).read();
   if (run.verdict.held == true && !found.has(kind::exclusion, state::proven))
-    content["verdict"]["held"] = nullptr;
+    run.verdict.held.reset();
   if (run.verdict.valid == true && !run.run.complete) {
-    content["verdict"]["valid"] = false;
-    content["verdict"]["bound"] = nullptr;
+    run.verdict.valid = false;
+    run.verdict.bound.clear();
   }
-  content["conclusion"] = conclusion_json(conclude(found));
+  run.conclusion = conclusion_record(conclude(found));
 }
 
 ledger under_faults(const ledger& of_run) {

@@ -24,9 +24,9 @@ bool has_shut_out_client(const stored::run_record& run);
 // attempts that queued beyond it. A longer run then has a lower success rate or a higher latency.
 std::optional<double> share_granted_as_queue_grew(const stored::run_record& run);
 
-// Writes `conclusion` into a run.json, and withdraws `verdict.held` and `verdict.valid` if the run
+// Sets the `conclusion` of a run, and withdraws `verdict.held` and `verdict.valid` if the run
 // has not earned them. `limits` has one obligation for each limit, with the limit as its subject.
-void add_conclusion(nlohmann::ordered_json& content, const ledger& limits);
+void add_conclusion(stored::run_record& run, const ledger& limits);
 
 // The obligations that `lockmark faults` keeps. A fault is expected to spoil timings and to cause
 // errors. It may also end its run, which leaves the scenario undecided.

@@ -3,10 +3,6 @@
 namespace lockmark::verdicts {
 namespace {
 
-nlohmann::ordered_json or_null(const std::string& text) {
-  return text.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(text);
-}
-
 obligation saved_obligation(const stored::obligation& entry) {
   obligation o{.subject = entry.subject,
                .observations = entry.observations,
@@ -22,27 +18,35 @@ obligation saved_obligation(const stored::obligation& entry) {
   return o;
 }
 
-}  // namespace
-
-nlohmann::ordered_json obligations_json(const ledger& all) {
-  auto obligations = nlohmann::ordered_json::array();
+std::vector<stored::obligation> obligation_records(const ledger& all) {
+  std::vector<stored::obligation> records;
   for (obligation o : all.all()) {
     const std::string subject = std::exchange(o.subject, "");
-    obligations.push_back({{"kind", name_of(o.of)},
-                           {"subject", or_null(subject)},
-                           {"state", name_of(o.is)},
-                           {"observations", o.observations},
-                           {"text", or_null(o.why == message("") ? "" : sentence_of(o))},
-                           {"cause", or_null(o.cause)}});
+    records.push_back({.kind = std::string(name_of(o.of)),
+                       .subject = subject,
+                       .state = std::string(name_of(o.is)),
+                       .text = o.why == message("") ? "" : sentence_of(o),
+                       .cause = o.cause,
+                       .observations = o.observations});
   }
-  return obligations;
+  return records;
+}
+
+}  // namespace
+
+stored::conclusion_section conclusion_record(const verdict& v) {
+  return {.grade = std::string(name_of(v.is())),
+          .exit_status = v.exit_status(),
+          .headline = v.headline(),
+          .obligations = obligation_records(v.obligations())};
+}
+
+nlohmann::ordered_json obligations_json(const ledger& all) {
+  return stored::encode(obligation_records(all));
 }
 
 nlohmann::ordered_json conclusion_json(const verdict& v) {
-  return {{"grade", name_of(v.is())},
-          {"exit_status", v.exit_status()},
-          {"headline", v.headline()},
-          {"obligations", obligations_json(v.obligations())}};
+  return stored::encode(conclusion_record(v));
 }
 
 ledger read_obligations(const stored::conclusion_section& conclusion) {

@@ -1,4 +1,4 @@
-// A verdict as JSON: the `conclusion` of a result, and the contents of a verdict file.
+// A verdict as it is saved: the `conclusion` of a result, and the contents of a verdict file.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -8,6 +8,7 @@
 
 namespace lockmark::verdicts {
 
+stored::conclusion_section conclusion_record(const verdict& v);
 nlohmann::ordered_json conclusion_json(const verdict& v);
 
 // Its member `obligations`.

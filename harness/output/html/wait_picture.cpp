@@ -73,7 +73,7 @@ class attempt_timeline {
   }
 
   void add_turn(std::size_t row, std::string_view part, const std::string& own, double began_ns) {
-    const stored::hold_columns& holds = attempt_.holders;
+    const stored::holder_columns& holds = attempt_.holders;
     const auto time = [&](const std::vector<stored::number>& column) {
       return row < column.size() ? column[row].value_or(to_ns_) : to_ns_;
     };

@@ -5,7 +5,6 @@
 #include <functional>
 #include <iterator>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -391,7 +390,7 @@ families of_result(const run::result& r) {
   m.sent = r.sent;
   m.now = stage::ended;
   m.elapsed_s = r.window_s();
-  const stored::run_record written = stored::load_run(run::to_json(r));
+  const stored::run_record written = run::record_of(r);
   m.written = &written;
   return of_moment(m);
 }

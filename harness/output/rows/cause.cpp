@@ -49,7 +49,7 @@ std::string fault_at_violation(const stored::run_record& run) {
 
 std::vector<message> cluster_messages(const stored::run_record& run) {
   std::vector<message> all;
-  if (run.cluster) all = distinct(run.cluster->events, &stored::finding::message);
+  if (run.cluster) all = distinct(run.cluster->events, &stored::cluster_event::message);
   if (run.verdict.cause) all.push_back(*run.verdict.cause);
   return all;
 }

@@ -42,6 +42,10 @@ const stored::latencies& worst_responses(saved r) {
   return r.fairness.worst_response;
 }
 
+stored::distribution transfers(saved r) {
+  return r.handoff.transfer.value_or(stored::distribution{});
+}
+
 // Commands of all clients: grants times the cost of each.
 reading commands_per_second(saved r) {
   const stored::number& each = r.cost_per_acquire.client_commands_per_grant;
@@ -200,7 +204,7 @@ constexpr std::array registry{
            .in = unit::time,
            .is = better::less,
            .from = source::handoff,
-           .read = [](saved r) { return of(r.handoff.transfer.p50_ns); },
+           .read = [](saved r) { return of(transfers(r).p50_ns); },
            .column = {"hand-off p50", "交接 p50", "hand-off", 9},
            .csv = "handoff_p50_ns",
            .json = "/handoff_ns",
@@ -211,7 +215,7 @@ constexpr std::array registry{
            .in = unit::time,
            .is = better::less,
            .from = source::handoff,
-           .read = [](saved r) { return of(r.handoff.transfer.p99_ns); }},
+           .read = [](saved r) { return of(transfers(r).p99_ns); }},
     figure{.name = "held",
            .words = "share of the time that keys were held",
            .in = unit::share,

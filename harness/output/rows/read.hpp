@@ -16,6 +16,7 @@ class recorded_run : public stored::run_record {
   // `content` is that of a run.json. Throws usage_error if a field has the wrong type.
   recorded_run(std::string folder_name, nlohmann::ordered_json content);
 
+  const stored::run_record& record() const { return *this; }
   // The document as it was saved, for templates and copies. Changes to the record do not reach it.
   const nlohmann::ordered_json& content() const { return *content_; }
 

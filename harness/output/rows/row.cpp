@@ -98,14 +98,15 @@ utilization utilization_of(const stored::run_record& s) {
   const stored::harness_section& own = s.harness;
   const double cores = std::max(1.0, static_cast<double>(s.provenance.host.cores));
   const double server_cores = s.server_cpu.source == "process" ? s.server_cpu.cores : 0;
-  return {.server_cpu = shares.server_cpu_share,
-          .server_disk = shares.server_fsync_share,
+  const double own_cores = own.cpu_cores_used.value_or(0);
+  return {.server_cpu = shares.server_cpu_share.value_or(0),
+          .server_disk = shares.server_fsync_share.value_or(0),
           .server_thread = s.server_cpu.main_thread_share,
           .server_core_wait = s.server_cpu.core_wait_share,
-          .load_thread = std::max(own.busiest_worker_share, own.proxies_share),
-          .machine_cpu = (own.cpu_cores_used + server_cores) / cores,
-          .scarce_cores = own.run_queue_cores < queuing_threads ? 0 : own.cpu_cores_used / cores,
-          .client_queues = shares.key_wait_share + shares.pool_wait_share};
+          .load_thread = std::max(own.busiest_worker_share, own.proxies_share).value_or(0),
+          .machine_cpu = (own_cores + server_cores) / cores,
+          .scarce_cores = own.run_queue_cores.value_or(0) < queuing_threads ? 0 : own_cores / cores,
+          .client_queues = shares.key_wait_share.value_or(0) + shares.pool_wait_share.value_or(0)};
 }
 
 void read_writes(const stored::writes_section& writes, row& r) {

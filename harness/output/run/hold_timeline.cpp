@@ -26,10 +26,8 @@ key_history history_of_log(const stored::hold_columns& log) {
   key_history history{.key = log.key};
   const std::size_t holds =
       std::min({log.client.size(), log.granted_ns.size(), log.release_sent_ns.size()});
-  for (std::size_t i = 0; i < holds; ++i) {
-    history.holds.push_back(
-        {log.client[i], log.granted_ns[i].value_or(0), log.release_sent_ns[i].value_or(0)});
-  }
+  for (std::size_t i = 0; i < holds; ++i)
+    history.holds.push_back({log.client[i], log.granted_ns[i], log.release_sent_ns[i]});
   for (const auto& both : log.overlaps) history.overlaps.push_back({both.from_ns, both.to_ns});
   return history;
 }

@@ -28,11 +28,11 @@ std::string one_screen(const json& content) {
 }
 
 json with_limit(const run::result& r, verdicts::state is, const char* why) {
-  json content = run::to_json(r);
+  stored::run_record record = run::record_of(r);
   verdicts::ledger limits;
   limits.record({verdicts::kind::limit, "--require tps>1000", is, 1, why});
-  verdicts::add_conclusion(content, limits);
-  return content;
+  verdicts::add_conclusion(record, limits);
+  return stored::content_of(record);
 }
 
 TEST(run_brief, has_separators_unlike_the_full_report) {

@@ -306,7 +306,8 @@ bool was_only_stalled(const report::recorded_run& run) {
 }
 
 bool has_hung_client(const report::recorded_run& run) {
-  return run.run.status != "failed" && run.waits.hang.server_replies && run.waits.hang.of_client;
+  const auto& hang = run.waits.hang;
+  return run.run.status != "failed" && hang.server_replies == true && hang.of_client;
 }
 
 bool is_bound(const report::recorded_run& run) {
@@ -321,7 +322,7 @@ std::string value_text(std::string_view metric, double value, bool not_granted) 
 }
 
 std::string host_fingerprint(const report::recorded_run& run) {
-  return stored::encode(run.provenance.host).dump();
+  return stored::encode(run.provenance.host, {.subset = "name kernel cpu_model cores"}).dump();
 }
 
 }  // namespace lockmark::gate
