@@ -106,9 +106,9 @@ class redis_driver final : public driver {
   std::uint64_t connections(const demand& load) const override {
     std::uint64_t each = load.client_connections();
     if (recipe_.channel != nullptr) ++each;  // for the subscriptions
-    if (recipe_.watchdog_batch > 0 && watched(run_.options)) {
-      each +=
-          watchdog::connections_for(load.clients, batch_at(run_.places[0], recipe_.watchdog_batch));
+    if (watched(run_.options)) {
+      const std::size_t batch = recipe_.is_redisson ? batch_at(run_.places[0], redisson_batch) : 1;
+      each += watchdog::connections_for(load.clients, batch);
     }
     return run_.places.size() * load.instances * each;
   }

@@ -18,8 +18,6 @@ struct recipe {
   std::unique_ptr<lock_session> (*make_session)(loop&, run_data&, const instance&);
   std::array<std::string_view, 4> scripts{};  // run_data::scripts; empty: no further one
   spread over = spread::one_place;
-  // How many holds one command of its watchdog may renew; 0: it has no watchdog.
-  std::size_t watchdog_batch = 0;
   // The names beside a lock on the server that do not expire by themselves, for wipe().
   std::vector<std::string> (*beside)(const std::string& lock, const run_data&) = nullptr;
   // The commands that it needs besides DEL and those in its scripts, separated by spaces.

@@ -90,17 +90,14 @@ std::vector<std::string> counter_beside(const std::string& lock, const run_data&
 constexpr recipe rlock_recipe{
     .make_session = make_session<redisson_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua},
-    .watchdog_batch = redisson_batch,
     .is_redisson = true,
     .channel = append_channel};
 constexpr recipe spin_recipe{.make_session = make_session<spin_session>,
                              .scripts = {redisson_take_lua, give_up_spin_lua, redisson_extend_lua},
-                             .watchdog_batch = redisson_batch,
                              .is_redisson = true};
 constexpr recipe fenced_recipe{
     .make_session = make_session<fenced_session>,
     .scripts = {take_fenced_lua, redisson_give_up_lua, redisson_extend_lua},
-    .watchdog_batch = redisson_batch,
     .beside = counter_beside,
     .is_redisson = true,
     .channel = append_channel,

@@ -168,7 +168,6 @@ std::vector<std::string> queue_beside(const std::string& lock, const run_data& r
 constexpr recipe fair_recipe{
     .make_session = make_session<fair_session>,
     .scripts = {take_fair_lua, give_up_fair_lua, redisson_extend_lua, leave_queue_lua},
-    .watchdog_batch = redisson_batch,
     .beside = queue_beside,
     .commands = "time",
     .is_redisson = true,

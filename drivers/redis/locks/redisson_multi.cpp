@@ -217,7 +217,6 @@ constexpr recipe multi_recipe{
     .make_session = make_session<multi_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua, set_lease_lua},
     .over = spread::all_places,
-    .watchdog_batch = redisson_batch,
     .beside = names_in_one_place,
     .is_redisson = true,
     .channel = append_channel,
@@ -226,7 +225,6 @@ constexpr recipe red_recipe{
     .make_session = make_session<multi_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua, set_lease_lua},
     .over = spread::majority,
-    .watchdog_batch = redisson_batch,
     .is_redisson = true,
     .channel = append_channel,
     .sends_eval = true};

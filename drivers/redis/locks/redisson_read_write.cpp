@@ -234,12 +234,10 @@ class write_session final : public rw_session {
 
 constexpr recipe read_recipe{.make_session = make_session<read_session>,
                              .scripts = {take_read_lua, give_up_read_lua, extend_read_lua},
-                             .watchdog_batch = redisson_batch,
                              .is_redisson = true,
                              .channel = append_rw_channel};
 constexpr recipe write_recipe{.make_session = make_session<write_session>,
                               .scripts = {take_write_lua, give_up_write_lua, redisson_extend_lua},
-                              .watchdog_batch = redisson_batch,
                               .commands = "hkeys",  // for its readers
                               .is_redisson = true,
                               .channel = append_rw_channel};

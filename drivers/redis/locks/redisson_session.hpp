@@ -37,8 +37,6 @@ enum class sync_replicas : std::uint8_t {
 };
 sync_replicas sync_in(const run_data& run);
 
-constexpr std::size_t redisson_batch = 100;  // lockWatchdogBatchSize
-
 class redisson_session : public lock_session {
  public:
   redisson_session(loop& l, run_data& run, const instance& who);

@@ -25,6 +25,8 @@ lock_option watchdog_option();
 // Whether that option is on.
 bool watched(const option_values& options);
 
+inline constexpr std::size_t redisson_batch = 100;  // Redisson's lockWatchdogBatchSize
+
 // How many holds one command can renew: in a Cluster, its keys must live on one node.
 inline std::size_t batch_at(const target& where, std::size_t most) {
   return where.how == target::form::cluster ? 1 : most;
