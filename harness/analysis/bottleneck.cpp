@@ -1,13 +1,12 @@
 #include "harness/analysis/bottleneck.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/load_causes.hpp"
 #include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/analysis/diagnosis/writes.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -20,7 +19,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   const double usual_ns = std::max(
       slow_tail_ns, most_share * slow_tail_factor * static_cast<double>(r.self.reported_p50_ns));
   if (p99_ns < usual_ns || (slowest.attempts <= 1 && r.job.burst == 0)) return std::nullopt;
-  cause behind_holders{cause_kind::hot_key, {"tail_behind_holders", {}}};
+  cause behind_holders{cause_kind::hot_key, msg<"tail_behind_holders">()};
   if (has_harmful_faults(r.job))
     return slowest.share(part::held) >= most_share ? std::optional(behind_holders) : std::nullopt;
   const auto stall = find_server_stall(r, analysis);
@@ -33,8 +32,9 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   if (is_most(host_ns, p99_ns) &&
       is_most(lag_ns, std::min(p99_ns, static_cast<double>(r.hiccup.max_ns()))) &&
       !is_most(r.verdict.range.best_ns.at(noise::p99_index).value_or(p99_ns), p99_ns)) {
-    return cause{cause_kind::load_generator,
-                 {r.verdict.is_own_limit ? "bottleneck_generator" : "bottleneck_host_stalls", {}}};
+    return cause{cause_kind::load_generator, r.verdict.is_own_limit
+                                                 ? msg<"bottleneck_generator">()
+                                                 : msg<"bottleneck_host_stalls">()};
   }
   if (slowest.share(part::queued) >= most_share)
     return std::nullopt;  // a consequence of other waits
@@ -63,8 +63,7 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
                              r.self.unserved_share <= tail_share;
   if (found.kind == cause_kind::clients && was_delivered &&
       !found.advice.is(finding_type::waited_for_client) && !find_full_pool(r, waits))
-    found.advice = {"bottleneck_clients_queued",
-                    {fmt::format("{:.3g}", 100 * r.self.queued_share)}};
+    found.advice = msg<"bottleneck_clients_queued">(arg::share(r.self.queued_share));
   // A limit of lockmark's own choice goes first.
   if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients &&
       !begins_with_interruption(r.account))

@@ -30,7 +30,7 @@ class busy_clients : public testing::Test {
 
 TEST_F(busy_clients, are_limited_by_the_cpu_of_the_busiest_server) {
   r.server = {{"cpu_us.a", 200'000}, {"cpu_us.b", 950'000}};
-  r.verdict.reasons.push_back({"busy_worker", {"90", "80"}});
+  r.verdict.reasons.push_back(restored_message("busy_worker", {"90", "80"}));
   EXPECT_EQ(advice(), "bottleneck_server_cpu");
 }
 
@@ -41,7 +41,7 @@ TEST_F(busy_clients, are_limited_by_a_disk_that_is_always_syncing) {
 
 TEST_F(busy_clients, are_limited_by_a_busy_load_generator_if_the_server_has_room) {
   r.server = {{"cpu_us.a", 400'000}};
-  r.verdict.reasons.push_back({"busy_worker", {"90", "80"}});
+  r.verdict.reasons.push_back(restored_message("busy_worker", {"90", "80"}));
   EXPECT_EQ(advice(), "bottleneck_generator");
 }
 
@@ -65,7 +65,7 @@ TEST_F(busy_clients, are_limited_by_a_server_that_reports_nothing) {
 }
 
 TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
-  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "9.00"}));
   EXPECT_EQ(advice(), "bottleneck_starved");
   r.server = {{"cpu_us.a", 100'000}};
   EXPECT_EQ(advice(), "bottleneck_starved");
@@ -76,7 +76,7 @@ TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
 }
 
 TEST_F(busy_clients, do_not_blame_their_refusals_on_a_starved_machine) {
-  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "9.00"}));
   r.found.waits.add({1, {0, 1e7, 0, 0}}, 10'000'000, 8000);
   r.totals.counts[counter::refused_busy] = 2000;
   EXPECT_EQ(advice(), "bottleneck_starved_failing");
@@ -159,7 +159,7 @@ TEST_F(busy_clients, have_an_outage_although_the_host_stalled_during_it) {
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
   r.verdict.valid = r.verdict.saturated = true;
-  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "9.00"}));
   r.self.unserved_share = 0.5;
   r.account = account_for_time(r);
   apply_shortfalls(r);
@@ -242,7 +242,7 @@ TEST_F(busy_clients, have_a_hidden_pool_only_inside_a_library) {
 TEST_F(busy_clients, in_a_burst_that_cannot_fit_do_not_blame_a_starved_machine) {
   r.job = config::parse_job("load: {clients: 200, burst: 200}\nkeys: one\nhold: 10ms\nwait: 1s\n",
                             "job");
-  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "9.00"}));
   r.found.grants = r.totals.counts[counter::refused_deadline] = 50;
   r.totals[series::hold].record(10'000'000, 50);
   EXPECT_EQ(advice(), "bottleneck_burst");

@@ -35,7 +35,7 @@ struct key_progress {
   progress_state state = progress_state::ok;
   std::int64_t blocked_ns = 0;
   std::int64_t allowed_ns = 0;  // explained by a lease, a session or a sweeper
-  message summary{"", {}};
+  message summary{};
 };
 
 enum class unserved_kind : std::uint8_t { leak, blocked_key, starvation, outage };
@@ -46,7 +46,7 @@ struct unserved_finding {
   std::optional<std::uint32_t> client;
   std::int64_t from_ns = 0;
   std::int64_t until_ns = 0;
-  message summary{"", {}};
+  message summary{};
   std::string server{};  // that its clients were connected to; may be empty
 };
 

@@ -1,7 +1,8 @@
 find_library(LOCKMARK_UTF8PROC utf8proc REQUIRED)
 lockmark_library(lm_base OPTIMIZE O2
   SOURCES files.cpp folder_lock.cpp glob.cpp input_file.cpp key_set.cpp key_space.cpp
-    memory_file.cpp quota_baseline.cpp redact.cpp utf8.cpp url_text.cpp messages/messages.cpp
+    memory_file.cpp numerals.cpp quota_baseline.cpp redact.cpp utf8.cpp url_text.cpp
+    messages/messages.cpp
     process/child_process.cpp process/interrupts.cpp process/password_command.cpp
     process/password_source.cpp process/process.cpp process/process_guard.cpp process/syscalls.cpp
   USES fmt::fmt ${LOCKMARK_UTF8PROC})

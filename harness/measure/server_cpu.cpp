@@ -1,11 +1,10 @@
 #include "harness/measure/server_cpu.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "harness/base/invariant.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -21,14 +20,13 @@ constexpr std::uint64_t fewest_cycles = 30;
 constexpr double main_thread_part = 0.6;
 
 std::optional<message> obstacle(const cpu_evidence& seen, const server_cpu& cost) {
-  const auto percent = [](double share) { return fmt::format("{:.0f}", 100 * share); };
   if (seen.others_share > most_of_others)
-    return message{"cpu_other_clients", {percent(seen.others_share)}};
-  if (seen.has_costly_requests) return message{"cpu_other_requests", {}};
+    return msg<"cpu_other_clients">(arg::share(seen.others_share));
+  if (seen.has_costly_requests) return msg<"cpu_other_requests">();
   if (!is_quiet(seen.idle, seen.idle_error) && cost.idle_cores > most_of_others * cost.cores)
-    return message{"cpu_busy_before", {percent(cost.idle_cores)}};
+    return msg<"cpu_busy_before">(arg::share(cost.idle_cores));
   if (seen.cycles < fewest_cycles || cost.idle_cores >= most_idle_share * cost.cores)
-    return message{"cpu_light_load", {}};
+    return msg<"cpu_light_load">();
   return std::nullopt;
 }
 
@@ -70,8 +68,7 @@ server_cpu cost_of_cycle(const cpu_evidence& seen) {
   cost.busiest_node = busiest.name;
   cost.busiest_ns_per_cycle = ns_per_cycle(busiest);
   if (seen.unread_nodes > 0) {
-    cost.why_unknown = {"cpu_unread_nodes",
-                        {fmt::to_string(nodes.size()), fmt::to_string(cost.nodes)}};
+    cost.why_unknown = msg<"cpu_unread_nodes">(nodes.size(), cost.nodes);
   } else {
     cost.ns_per_cycle = 1e9 * (cost.cores - cost.idle_cores) / cost.cycles_per_s;
   }

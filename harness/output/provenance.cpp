@@ -5,6 +5,7 @@
 #include <set>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::report {
@@ -66,7 +67,7 @@ provenance provenance_of_run(const stored::run_record& run) {
 
 std::string reimplementation_note(const stored::run_record& run) {
   const std::string& library = run.run.reimplements;
-  return library.empty() ? "" : text_of({"lock_reimplemented", {run.run.lock, library}});
+  return library.empty() ? "" : text_of(msg<"lock_reimplemented">(run.run.lock, library));
 }
 
 provenance combined(const std::vector<provenance>& all) {
@@ -92,21 +93,21 @@ provenance combined(const std::vector<provenance>& all) {
 
 std::vector<std::string> provenance_lines(const provenance& p, language in) {
   std::vector<std::string> lines;
-  const auto add = [&](std::initializer_list<std::pair<const char*, std::string>> facts) {
+  const auto add = [&](std::initializer_list<std::pair<pattern<arg::text>, std::string>> facts) {
     std::vector<std::string> parts;
-    for (const auto& [id, value] : facts) {
-      if (!value.empty()) parts.push_back(text_of({id, {value}}, in));
+    for (const auto& [fact, value] : facts) {
+      if (!value.empty()) parts.push_back(text_of(fact(value), in));
     }
     if (!parts.empty()) lines.push_back(joined(parts, {}, in == language::chinese ? "；" : "; "));
   };
-  add({{"origin_date", p.started_utc.substr(0, p.started_utc.find('T'))},
-       {"origin_cpu", p.cpu},
-       {"origin_lockmark", p.lockmark_version}});
+  add({{msg<"origin_date">, p.started_utc.substr(0, p.started_utc.find('T'))},
+       {msg<"origin_cpu">, p.cpu},
+       {msg<"origin_lockmark">, p.lockmark_version}});
   // An in-memory lock has no server, and an external client may not report a version.
   const bool lacks_server = p.server_version.empty() && !lines.empty();
-  add({{"origin_servers", lacks_server ? text_of({"origin_none", {}}, in) : p.server_version},
-       {"origin_clients", p.client_version}});
-  if (p.relayed) lines.push_back(text_of({"origin_relayed", {}}, in));
+  add({{msg<"origin_servers">, lacks_server ? text_of(msg<"origin_none">(), in) : p.server_version},
+       {msg<"origin_clients">, p.client_version}});
+  if (p.relayed) lines.push_back(text_of(msg<"origin_relayed">(), in));
   return lines;
 }
 

@@ -117,8 +117,11 @@ bool print_problem(const executed& done, const verdicts::verdict& v) {
 void shorten_error(report::recorded_run& saved, const std::string& error) {
   const std::string shorter = "the run ended early";
   saved.run.why = saved.run.short_why = shorter;
-  for (message& reason : saved.verdict.messages)
-    std::ranges::replace(reason.values, error, shorter);
+  for (message& reason : saved.verdict.messages) {
+    for (message::argument& each : reason.arguments) {
+      if (each.text == error) each = {.text = shorter};
+    }
+  }
 }
 
 duration what_if_budget(const run_options& g) {

@@ -4,6 +4,7 @@
 #include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/data/record.hpp"
 #include "harness/output/rows/read.hpp"
 
@@ -71,13 +72,13 @@ void command_ledger::note_error(const std::string& why) {
 }
 
 report::output command_ledger::so_far(report::output result) const {
-  result.obligations.leave_open(verdicts::kind::completed, {"verdict_unfinished", {}});
+  result.obligations.leave_open(verdicts::kind::completed, msg<"verdict_unfinished">());
   return ended(std::move(result), false);
 }
 
 report::output command_ledger::ended(report::output result, bool was_interrupted) const {
   if (was_interrupted) {
-    result.obligations.leave_open(verdicts::kind::completed, {"verdict_interrupted", {}},
+    result.obligations.leave_open(verdicts::kind::completed, msg<"verdict_interrupted">(),
                                   "interrupted");
   }
   result.obligations.add(own_);

@@ -7,6 +7,7 @@
 
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/output/provenance.hpp"
@@ -63,7 +64,7 @@ void note_runs(const std::vector<report::recorded_run>& made, capacity::findings
   if (!made.empty() && !made.back().run.reimplements.empty())
     f.notes.push_back(report::reimplementation_note(made.back()) + ".");
   if (!made.empty() && report::provenance_of_run(made.back()).relayed) {
-    f.notes.push_back(text_of(message("origin_relayed", {})));
+    f.notes.push_back(text_of(msg<"origin_relayed">()));
   }
 }
 

@@ -8,6 +8,7 @@
 #include "drivers/backends.hpp"
 #include "harness/analysis/diagnosis/cause.hpp"
 #include "harness/base/invariant.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/measure/host/validity.hpp"
 #include "runner/jobs/catalogue.hpp"
@@ -152,27 +153,23 @@ std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t c
 std::optional<message> doubt_about_peak(const report::row& peak,
                                         const report::utilization& beyond) {
   const report::utilization& busy = peak.busy;
-  const auto because = [](const char* id, double share) {
-    return message{id, {fmt::format("{:.0f}", 100 * share)}};
-  };
   if (!levels_off(peak.trials))
-    return message{"peak_still_rising",
-                   {with_separators(peak.clients),
-                    peak.connections == "shared" ? " --connections shared" : ""}};
+    return msg<"peak_still_rising">(peak.clients,
+                                    peak.connections == "shared" ? " --connections shared" : "");
   if (std::max(busy.server_cpu, busy.server_thread) >= run::saturated_cpu_share ||
       busy.server_disk >= run::saturated_fsync_share)
     return std::nullopt;
-  if (peak.is_external()) return message{"peak_external_client", {}};
+  if (peak.is_external()) return msg<"peak_external_client">();
   if (busy.load_thread > busy_thread_share * (1 - busy.server_cpu))
-    return because("peak_load_thread", busy.load_thread);
+    return msg<"peak_load_thread">(arg::share(busy.load_thread));
   if (busy.scarce_cores > 1 - run::saturated_cpu_share)
-    return because("peak_scarce_cores", busy.scarce_cores);
+    return msg<"peak_scarce_cores">(arg::share(busy.scarce_cores));
   if (busy.server_core_wait > 1 - run::saturated_cpu_share)
-    return because("peak_server_lacked_core", busy.server_core_wait);
+    return msg<"peak_server_lacked_core">(arg::share(busy.server_core_wait));
   if (busy.machine_cpu >= run::full_machine_share)
-    return because("peak_machine_cpu", busy.machine_cpu);
+    return msg<"peak_machine_cpu">(arg::share(busy.machine_cpu));
   const double queued = std::max(busy.client_queues, beyond.client_queues);
-  if (queued > run::notable_queue_share) return because("peak_client_queues", queued);
+  if (queued > run::notable_queue_share) return msg<"peak_client_queues">(arg::share(queued));
   return std::nullopt;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "harness/base/messages/catalog_comparison.hpp"
+
 namespace lockmark::cli {
 namespace {
 
@@ -13,8 +15,7 @@ bool has_no_result(const recorded_row& row) {
 
 void note_missing_runs(recorded_row& row, std::uint64_t planned) {
   if (row.runs.empty() || row.runs.size() >= planned || !row.failure.empty()) return;
-  const message why{"sweep_runs_missing",
-                    {std::to_string(row.runs.size()), std::to_string(planned)}};
+  const message why = msg<"sweep_runs_missing">(row.runs.size(), planned);
   row.runs.rbegin()->second.obligations.leave_open(kind::completed, why, "interrupted");
 }
 
@@ -41,7 +42,7 @@ recorded_row row_not_run(const table_record& table, const recorded_row& sibling,
   report::row absent;
   absent.implementation = known.implementation;
   absent.topology = known.topology;
-  absent.reasons = {{"sweep_not_run", {}}};
+  absent.reasons = {msg<"sweep_not_run">()};
   absent.obligations.leave_open(kind::completed, absent.reasons.front(), "interrupted");
 
   recorded_row row = sibling;

@@ -8,6 +8,7 @@
 
 #include "deploy/local/error.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/redact.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/lock_patterns.hpp"
@@ -415,10 +416,10 @@ int table_maker::finish() {
   const std::string next = next_command(context_, table_.comparison().rows, out);
   // The runner says how to resume, and on a terminal it names the report.
   if (!next.empty() && !runner::is_interrupted()) {
-    next_steps += text_of({"closing_next", {next}}, in) + "\n";
+    next_steps += text_of(msg<"closing_next">(next), in) + "\n";
   }
   if (!is_short || given_.output.quiet) {
-    next_steps += text_of({"closing_report", {(out / "report.html").string()}}, in) + "\n";
+    next_steps += text_of(msg<"closing_report">((out / "report.html").string()), in) + "\n";
   }
   return runner_.finish(result, next_steps);
 }

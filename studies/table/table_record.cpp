@@ -6,6 +6,8 @@
 #include <array>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/engine/run/run_job.hpp"
 #include "harness/job/operations.hpp"
@@ -25,52 +27,55 @@ constexpr std::array<std::string_view, 5> in_the_article{"mysql", "zookeeper", "
 // Leaves out the key that a sweep varies.
 std::vector<message> workload_clauses(const config::job& job, const std::string& swept) {
   std::vector<message> clauses;
-  const auto add = [&](std::string_view key, const char* id, std::vector<std::string> values) {
+  const auto add = [&](std::string_view key, message clause) {
     const bool is_swept = !swept.empty() && (swept == key || swept == fmt::format("load.{}", key));
-    if (!is_swept) clauses.emplace_back(id, std::move(values));
+    if (!is_swept) clauses.push_back(std::move(clause));
   };
   const std::uint64_t clients = job.clients_in_all();
   // The clients of an open loop can differ between locks.
   if (job.ramps_clients()) {
-    add("clients", "load_client_stages", {with_separators(config::stages_of(job).most_clients())});
+    add("clients", msg<"load_client_stages">(config::stages_of(job).most_clients()));
   } else if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
-    add("clients", clients == 1 ? "load_one_client" : "load_clients", {with_separators(clients)});
+    add("clients", clients == 1 ? msg<"load_one_client">() : msg<"load_clients">(clients));
   }
   if (!job.trace_file.empty()) {
-    add("trace.file", "load_trace", {});
+    add("trace.file", msg<"load_trace">());
   } else if (!job.operations.empty()) {
-    add("operations", "load_operations",
-        {joined(config::operations_of(job), &config::operation::name)});
+    add("operations",
+        msg<"load_operations">(joined(config::operations_of(job), &config::operation::name)));
     if (job.arrives_by_rate() && job.rate)
-      add("rate", "load_rate", {report::rate_text(run::offered_per_s(job))});
+      add("rate", msg<"load_rate">(arg::rate(run::offered_per_s(job))));
   } else {
     const bool has_one_key = job.keys.kind == config::key_choice::shape::one;
-    add("keys", has_one_key ? "load_one_key" : "load_keys", {config::print_key_choice(job.keys)});
+    add("keys",
+        has_one_key ? msg<"load_one_key">() : msg<"load_keys">(config::print_key_choice(job.keys)));
     if (job.keys_per_attempt > 1) {
-      add("keys_per_attempt", "load_keys_per_attempt", {std::to_string(job.keys_per_attempt)});
-      add("key_order", "load_key_order",
-          {config::text_form<config::key_ordering>::print(job.key_order)});
+      add("keys_per_attempt", msg<"load_keys_per_attempt">(job.keys_per_attempt));
+      add("key_order",
+          msg<"load_key_order">(config::text_form<config::key_ordering>::print(job.key_order)));
     }
     if (run::offered_per_s(job) > 0)
-      add("rate", job.stages.empty() ? "load_rate" : "load_stages",
-          {report::rate_text(run::offered_per_s(job))});
-    add("hold", "load_hold", {config::print_distribution(job.hold)});
+      add("rate", (job.stages.empty() ? msg<"load_rate">
+                                      : msg<"load_stages">)(arg::rate(run::offered_per_s(job))));
+    add("hold", msg<"load_hold">(config::print_distribution(job.hold)));
   }
-  if (!job.think.always_zero()) add("think", "load_think", {config::print_distribution(job.think)});
-  if (job.burst > 0) add("burst", "load_burst", {with_separators(job.burst)});
+  if (!job.think.always_zero())
+    add("think", msg<"load_think">(config::print_distribution(job.think)));
+  if (job.burst > 0) add("burst", msg<"load_burst">(job.burst));
   if (job.work != work_pool::none)
-    add("work", "load_work", {config::text_form<work_pool>::print(job.work)});
+    add("work", msg<"load_work">(config::text_form<work_pool>::print(job.work)));
   if (clients > 1 && job.operations.empty())
-    add("wait", "load_wait", {config::print_duration(job.wait)});
-  if (job.stock > 0) add("resource.stock", "load_stock", {with_separators(job.stock)});
+    add("wait", msg<"load_wait">(config::print_duration(job.wait)));
+  if (job.stock > 0) add("resource.stock", msg<"load_stock">(job.stock));
   if (job.row_isolation != config::isolation_level::server) {
-    add("resource.isolation", "load_isolation",
-        {config::text_form<config::isolation_level>::print(job.row_isolation)});
+    add("resource.isolation",
+        msg<"load_isolation">(
+            config::text_form<config::isolation_level>::print(job.row_isolation)));
   }
-  if (job.max_retries) add("max_retries", "load_max_retries", {with_separators(*job.max_retries)});
-  if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
-  if (!job.faults.empty()) add("faults", "load_faults", {});
-  if (!swept.empty()) add("", "load_swept", {swept});
+  if (job.max_retries) add("max_retries", msg<"load_max_retries">(*job.max_retries));
+  if (job.rtt > duration::zero()) add("rtt", msg<"load_rtt">(config::print_duration(job.rtt)));
+  if (!job.faults.empty()) add("faults", msg<"load_faults">());
+  if (!swept.empty()) add("", msg<"load_swept">(swept));
   return clauses;
 }
 
@@ -79,7 +84,7 @@ void add_trials(const recorded_row& of, report::row& to) {
     to.trials.push_back(trial_of(run));
     if (clients != to.clients && report::often_fails(run) && !report::often_fails(to)) {
       to.reasons.push_back(
-          {"peak_trial_failed", {with_separators(clients), run.cell("success_rate")}});
+          msg<"peak_trial_failed">(clients, arg::share(run["success_rate"].value.value_or(0))));
     }
   }
   if (to.trials.empty() || !to.valid) return;
@@ -141,7 +146,7 @@ report::row table_record::merged(const recorded_row& of) const {
     }
   }
   if (!of.failure.empty()) {
-    r.reasons.push_back({"table_unmeasured", {of.failure}});
+    r.reasons.push_back(msg<"table_unmeasured">(of.failure));
     r.add_obligations(verdicts::ledger_of_error(of.failure));
   }
   r = with_backend_labels(std::move(r));
@@ -152,7 +157,7 @@ report::row table_record::merged(const recorded_row& of) const {
     if (sweep_key.starts_with("options.")) r.implementation = of.implementation;
   }
   if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
-    r.reasons.push_back({"table_few_samples", {with_separators(preset_samples)}});
+    r.reasons.push_back(msg<"table_few_samples">(preset_samples));
   }
   return r;
 }
@@ -175,7 +180,7 @@ report::comparison table_record::comparison() const {
     c.workloads.push_back({title, workload_clauses(job, sweep_key)});
     const auto was_searched = [](const recorded_row& r) { return !r.trials.empty(); };
     if (title == report::peak_scenario && std::ranges::any_of(rows, was_searched)) {
-      c.workloads.back().clauses.at(0) = {"load_best_clients", {}};
+      c.workloads.back().clauses.at(0) = msg<"load_best_clients">();
     }
   }
   c.rows = checked_rows();

@@ -32,8 +32,7 @@ std::vector<finding_rule> finding_rules() {
       {"id",
        std::regex(R"re((\b|_)id("\)|"\]|"\}\))?( [=!]= "|\.(starts_with|ends_with|find)\("))re"
                   R"re(|&message::id)re"),
-       product, with_other_ids,
-       "matches a message's id; give the message a type in harness/base/messages/messages.cpp"},
+       product, with_other_ids, "matches a message's id; give the message a type in its catalog"},
       {"(\"",
        std::regex(R"re((\.find|starts_with|ends_with)\("[^"]*)re"
                   R"re(([a-z]{2} | [a-z(]{2}|INVALID|PASS|FAILED)|what\(\)\)?\.find)re"),

@@ -1,21 +1,16 @@
 #include "harness/analysis/diagnosis/client_queue.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 
 #include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/load_causes.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/job/key_load.hpp"
 
 namespace lockmark::run {
 namespace {
-
-std::string precise_percent(double share) {
-  return fmt::format("{:.3g}", 100 * share);
-}
 
 // The mean number of clients in an attempt, by Little's law. It exceeds their number if they worked
 // off a backlog after the window.
@@ -27,12 +22,31 @@ double mean_busy_clients(const result& r) {
   return busy_ns / static_cast<double>(r.window_ns);
 }
 
-std::string enough_clients(const result& r) {
+std::uint64_t enough_clients(const result& r) {
   const double served_share = std::max(tail_share, 1 - r.self.unserved_share);
   const double busy = std::max({r.self.least_clients, mean_busy_clients(r) / served_share,
                                 static_cast<double>(r.job.clients_in_all())});
   const std::uint64_t all = config::clients_with_headroom(busy) + r.self.clients_for_waiters;
-  return fmt::to_string((all + r.job.instances - 1) / r.job.instances * r.job.instances);
+  return (all + r.job.instances - 1) / r.job.instances * r.job.instances;
+}
+
+struct key_overload {
+  arg::rate needed;
+  arg::rate allowed;
+};
+
+// This is arithmetic, so it holds on any machine.
+std::optional<key_overload> overload_of_hottest_key(const result& r) {
+  const bool has_known_load = r.job.arrives_by_rate() && !r.job.has_timeline() && !r.paced;
+  const bool saw_queue = key_utilization(r) > 0 && r.found.waits.contended > 0;
+  if (!has_known_load || !holders_take_turns(r) || !(saw_queue || served_only_warmup(r)))
+    return std::nullopt;
+  const std::vector<config::key_load> keys = config::key_loads_of(r.job);
+  if (keys.empty() || keys[0].share < tail_share) return std::nullopt;
+  const double needed = r.self.offered_per_s * keys[0].share;
+  const double allowed = r.holders * keys[0].share / keys[0].held_s;
+  if (needed < (1 + negligible_share) * allowed) return std::nullopt;
+  return key_overload{arg::rate(needed), arg::rate(allowed)};
 }
 
 std::optional<message> client_shortfall(const result& r) {
@@ -41,13 +55,10 @@ std::optional<message> client_shortfall(const result& r) {
   const bool fell_behind = !has_harmful_faults(r.job) &&
                            (mean_busy_clients(r) >= clients || r.self.unserved_share > tail_share);
   if (r.self.least_clients <= clients && !fell_behind) return std::nullopt;
-  if (const std::optional<cause> key = find_overloaded_key(r)) {
-    const std::vector<std::string>& rates = key->advice.values;
-    return message{"too_few_clients_for_key", {rates[0], rates[1], enough_clients(r)}};
-  }
-  return message{"too_few_clients",
-                 {fmt::to_string(r.job.clients_in_all()),
-                  fmt::format("{:.0f}", r.self.offered_per_s), enough_clients(r)}};
+  if (const std::optional<key_overload> key = overload_of_hottest_key(r))
+    return msg<"too_few_clients_for_key">(key->needed, key->allowed, enough_clients(r));
+  return msg<"too_few_clients">(r.job.clients_in_all(), arg::rate(r.self.offered_per_s),
+                                enough_clients(r));
 }
 
 }  // namespace
@@ -85,7 +96,7 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
   const auto limit = [&](message why, double ns) {
     return cause{cause_kind::clients, std::move(why), resource::clients, ns};
   };
-  const std::string clients = fmt::to_string(r.job.clients_in_all());
+  const std::uint64_t clients = r.job.clients_in_all();
   // The only key could not serve the rate with any number of clients.
   if (r.job.key_count() == 1 && waits.key_share() >= notable_queue_share &&
       key_occupancy(r) * r.self.offered_per_s > r.tps())
@@ -95,15 +106,13 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
     const double ns =
         queued_ns + static_cast<double>(r.totals[series::timer_lag].sum_ns()) + waits.busy_ns() + 1;
     if (find_full_pool(r, waits))
-      return limit(
-          {"bottleneck_clients_and_pool", {clients, fmt::to_string(r.job.connections.pool_size)}},
-          ns);
+      return limit(msg<"bottleneck_clients_and_pool">(clients, r.job.connections.pool_size), ns);
     const double lone_ns = waits.lone_acquire_ns().value_or(0);
     if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count()))
-      return limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, ns);
-    return limit({"bottleneck_clients_slow_down",
-                  {rough_time(waits.loaded_acquire_ns()), rough_time(lone_ns)}},
-                 ns);
+      return limit(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), ns);
+    return limit(
+        msg<"bottleneck_clients_slow_down">(arg::ns(waits.loaded_acquire_ns()), arg::ns(lone_ns)),
+        ns);
   }
   // More clients would only join the queue for a pool, a server or the only key.
   const waited_times times = waits.times();
@@ -119,26 +128,16 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
     return std::nullopt;
   if (!r.job.sizes_clients)
-    return limit({"bottleneck_clients_rate", {clients, enough_clients(r)}}, queued_ns);
-  return limit({"bottleneck_chosen_clients",
-                {clients, precise_percent(r.self.queued_share), enough_clients(r)}},
-               queued_ns);
+    return limit(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), queued_ns);
+  return limit(
+      msg<"bottleneck_chosen_clients">(clients, arg::share(r.self.queued_share), enough_clients(r)),
+      queued_ns);
 }
 
-// This is arithmetic, so it holds on any machine.
 std::optional<cause> find_overloaded_key(const result& r) {
-  const bool has_known_load = r.job.arrives_by_rate() && !r.job.has_timeline() && !r.paced;
-  const bool saw_queue = key_utilization(r) > 0 && r.found.waits.contended > 0;
-  if (!has_known_load || !holders_take_turns(r) || !(saw_queue || served_only_warmup(r)))
-    return std::nullopt;
-  const std::vector<config::key_load> keys = config::key_loads_of(r.job);
-  if (keys.empty() || keys[0].share < tail_share) return std::nullopt;
-  const double needed = r.self.offered_per_s * keys[0].share;
-  const double allowed = r.holders * keys[0].share / keys[0].held_s;
-  if (needed < (1 + negligible_share) * allowed) return std::nullopt;
-  const auto rate = [](double per_s) { return fmt::format("{:.{}f}", per_s, per_s < 10 ? 1 : 0); };
-  return cause{cause_kind::hot_key,
-               {"bottleneck_overloaded_key", {rate(needed), rate(allowed)}},
+  const std::optional<key_overload> key = overload_of_hottest_key(r);
+  if (!key) return std::nullopt;
+  return cause{cause_kind::hot_key, msg<"bottleneck_overloaded_key">(key->needed, key->allowed),
                resource::keys};
 }
 
@@ -161,20 +160,18 @@ std::optional<message> explain_backlog(result& r) {
     v.saturated = false;
     erase_findings(v.reasons, finding_type::dropped);
     if (is_own && !was_served)
-      return message{"generator_fell_behind", {precise_percent(r.self.unserved_share)}};
+      return msg<"generator_fell_behind">(arg::share(r.self.unserved_share));
     if (auto found = limit == resource::clients ? client_shortfall(r) : std::nullopt) return found;
   }
-  const std::string share = precise_percent(r.self.queued_share);
+  const arg::share share(r.self.queued_share);
   if (r.job.sizes_clients && !is_stopped && r.self.queued_share >= tail_share &&
       static_cast<double>(r.totals[series::queue_lag].sum_ns()) >=
           (has_passed ? most_share : negligible_share) * r.totals.waited_ns()) {
-    v.reasons.insert(
-        v.reasons.begin(),
-        begins_with_interruption(r.account)
-            ? message{"backlog_of_interruption", {share}}
-            : message{"chosen_clients", {fmt::to_string(r.job.clients_in_all()), share}});
+    v.reasons.insert(v.reasons.begin(), begins_with_interruption(r.account)
+                                            ? msg<"backlog_of_interruption">(share)
+                                            : msg<"chosen_clients">(r.job.clients_in_all(), share));
   } else if (!v.saturated && r.self.queued_share > 0) {
-    v.reasons.push_back({"waited_for_client", {share}});
+    v.reasons.push_back(msg<"waited_for_client">(share));
   }
   // With enough clients, the queue of such a key grows without a backlog.
   v.saturated = v.saturated || find_overloaded_key(r).has_value();

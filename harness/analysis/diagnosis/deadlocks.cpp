@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/job/operations.hpp"
 
@@ -48,7 +48,7 @@ std::optional<cause> blocked_inserts(const result& r) {
   if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < most_share)
     return std::nullopt;
   const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
-  return cause{cause_kind::deadlock, {"bottleneck_gap_locks", {whole_percent(share)}}};
+  return cause{cause_kind::deadlock, msg<"bottleneck_gap_locks">(arg::share(share))};
 }
 
 // A shared server also counts the deadlocks of other programs, so the run must show an effect.
@@ -63,7 +63,7 @@ std::optional<cause> counted_by_server(const result& r) {
   const bool are_frequent =
       deadlocks >= fewest_failures && reaches_tail(deadlocks, r.grants_in_all);
   if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
-  return cause{cause_kind::deadlock, {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
+  return cause{cause_kind::deadlock, msg<"bottleneck_deadlocks">(deadlocks)};
 }
 
 }  // namespace
@@ -108,7 +108,7 @@ std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
       2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());
   if (!reaches_tail(deadlocks, r.attempts()) && is_negligible(lost_ns, busy_ns))
     return std::nullopt;
-  return cause{cause_kind::deadlock, {"bottleneck_deadlocked", {fmt::to_string(deadlocks)}}};
+  return cause{cause_kind::deadlock, msg<"bottleneck_deadlocked">(deadlocks)};
 }
 
 // The wait for the second connection matters once it outweighs the time that the job means to hold
@@ -119,9 +119,8 @@ std::optional<cause> find_starved_holders(const result& r) {
   const bool is_notable = waited_ns > held_ns && !is_negligible(waited_ns, r.window_ns);
   if (r.job.work != work_pool::same || !is_notable) return std::nullopt;
   return cause{cause_kind::pool,
-               {"bottleneck_second_connection",
-                {whole_percent(waited_ns / (waited_ns + held_ns)),
-                 fmt::to_string(r.job.connections.pool_size)}},
+               msg<"bottleneck_second_connection">(arg::share(waited_ns / (waited_ns + held_ns)),
+                                                   r.job.connections.pool_size),
                resource::pool};
 }
 

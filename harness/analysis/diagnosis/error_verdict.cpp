@@ -8,6 +8,7 @@
 #include "harness/analysis/diagnosis/excuses.hpp"
 #include "harness/analysis/diagnosis/failure_causes.hpp"
 #include "harness/api/external_session.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -31,10 +32,9 @@ double outage_share(const result& r) {
 }
 
 std::optional<message> lost_time(const result& r) {
-  for (const auto& [id, share] : {std::pair{"failed_time", failing_time_share(r)},
-                                  std::pair{"outage_with_errors", outage_share(r)}}) {
-    if (share <= most_share) continue;
-    return message{id, {fmt::format("{:.0f}", 100 * std::min(1.0, share))}};
+  for (const auto& [finding, share] : {std::pair{msg<"failed_time">, failing_time_share(r)},
+                                       std::pair{msg<"outage_with_errors">, outage_share(r)}}) {
+    if (share > most_share) return finding(arg::share(std::min(1.0, share)));
   }
   return hung_clients_of(r);
 }
@@ -44,7 +44,7 @@ std::optional<message> lost_time(const result& r) {
 std::optional<message> hung_clients_of(const result& r) {
   const std::uint64_t hung = r.totals.errors.hung_clients;
   if (hung == 0) return std::nullopt;
-  return message{"hung_clients", {fmt::to_string(hung), fmt::to_string(r.job.clients_in_all())}};
+  return msg<"hung_clients">(hung, r.job.clients_in_all());
 }
 
 error_verdict judge_errors(const result& r) {
@@ -74,14 +74,15 @@ error_verdict judge_errors(const result& r) {
             exceeds_failed_share(own.errors.failed_renewals, renewals) ||
             exceeds_failed_share(failed_writes, releases) || lost_time(r).has_value());
   const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
-  const std::string count = fmt::to_string(top.count);
+
   if (v.many && v.failed > 0) {
     const std::uint64_t failed = own.counts.failed_attempts() + failed_releases(own.counts) +
                                  own.errors.failed_renewals + failed_writes;
-    v.summary = message{r.job.faults.empty() ? "many_errors" : "many_unexcused_errors",
-                        {fmt::to_string(failed), fmt::to_string(v.operations), top.text, count}};
+    v.summary = (r.job.faults.empty()
+                     ? msg<"many_errors">
+                     : msg<"many_unexcused_errors">)(failed, v.operations, top.text, top.count);
   } else {
-    v.summary = message{"some_errors", {top.text, count, fmt::to_string(errors.total())}};
+    v.summary = msg<"some_errors">(top.text, top.count, errors.total());
   }
   return v;
 }

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
 #include "harness/api/external_session.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::run {
@@ -56,9 +56,9 @@ message describe_hang(const result& r) {
   const auto text = [&r](const waits::key_queue& q) { return queue_text(r, q); };
   const std::string keys =
       queues.empty() ? "no key is known to be awaited" : joined(queues, text, "; ") + others;
-  if (!r.server_replied) return {"hang_server_unknown", {keys}};
-  if (!*r.server_replied) return {"hang_server_silent", {keys}};
-  return {"hang_server_replies", {keys + connections_text(r)}};
+  if (!r.server_replied) return msg<"hang_server_unknown">(keys);
+  if (!*r.server_replied) return msg<"hang_server_silent">(keys);
+  return msg<"hang_server_replies">(keys + connections_text(r));
 }
 
 bool client_hangs(const result& r) {
@@ -81,7 +81,7 @@ std::optional<cause> find_logged_errors(const result& r) {
     return std::nullopt;
   }
   const double share = static_cast<double>(n.not_granted()) / static_cast<double>(n.attempts());
-  return cause{cause_kind::errors, {"bottleneck_logged", {whole_percent(share)}}};
+  return cause{cause_kind::errors, msg<"bottleneck_logged">(arg::share(share))};
 }
 
 std::optional<cause> find_refusals(const result& r) {
@@ -100,7 +100,7 @@ std::optional<cause> find_refusals(const result& r) {
                             std::max(1.0, all.total_ns() - all[waits::part::queued]);
   const double with_holder = std::max(profile.contended / all.attempts, of_waiters);
   if (refused < named_wait_share || !is_negligible(with_holder, refused)) return std::nullopt;
-  return cause{cause_kind::unknown, {"bottleneck_refusals", {whole_percent(refused)}}};
+  return cause{cause_kind::unknown, msg<"bottleneck_refusals">(arg::share(refused))};
 }
 
 // A role starves if most of its attempts fail, or wait for much of the run, unlike the other's.
@@ -122,9 +122,9 @@ std::optional<cause> find_starved_role(const result& r) {
     if (is_most(granted, due) && !(waited_long && is_negligible(median_ns(other), median_ns(role))))
       continue;
     return cause{cause_kind::starvation,
-                 {is_reader ? "starved_readers" : "starved_writers",
-                  {fmt::to_string(granted), fmt::to_string(due), rough_time(median_ns(role)),
-                   rough_time(median_ns(other))}},
+                 (is_reader ? msg<"starved_readers">
+                            : msg<"starved_writers">)(granted, due, arg::ns(median_ns(role)),
+                                                      arg::ns(median_ns(other))),
                  resource::keys};
   }
   return std::nullopt;
@@ -134,7 +134,7 @@ std::optional<cause> find_leak(const result& r) {
   const bool has_cost = reaches_tail(r.totals.counts.not_granted(), r.attempts()) ||
                         r.found.waits.all().share(waits::part::free) >= notable_queue_share;
   if (!r.progress.leaks() || !has_cost) return std::nullopt;
-  return cause{cause_kind::outage, {"bottleneck_leak", {}}, resource::outage};
+  return cause{cause_kind::outage, msg<"bottleneck_leak">(), resource::outage};
 }
 
 }  // namespace lockmark::run

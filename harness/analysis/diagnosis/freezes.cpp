@@ -7,6 +7,8 @@
 #include <map>
 #include <set>
 
+#include "harness/base/messages/catalog_bottleneck.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/measure/check/progress_thresholds.hpp"
 
 namespace lockmark::run {
@@ -20,10 +22,6 @@ constexpr std::string_view mark_of_machine = "machine_suspended";
 
 double as_seconds(std::int64_t ns) {
   return static_cast<double>(ns) / 1e9;
-}
-
-std::string told_s(std::int64_t ns) {
-  return fmt::format("{:.2f}", as_seconds(ns));
 }
 
 // `f` without the time from `from_ns` to `until_ns`: the longer part that remains.
@@ -88,17 +86,19 @@ message describe(const result& r, const std::vector<freeze>& all,
   std::ranges::copy_if(all, std::back_inserter(own),
                        [&](const freeze& f) { return f.worker == worst->first; });
   const freeze longest = *std::ranges::max_element(own, {}, &freeze::for_ns);
-  std::vector<std::string> values = {told_s(worst->second), told_s(r.window_ns),
-                                     told_s(longest.for_ns),
-                                     told_s(longest.from_ns - r.window_start_ns)};
+  const arg::ns stalled(worst->second), window(r.window_ns);
+  const arg::ns length(longest.for_ns), start(longest.from_ns - r.window_start_ns);
   const bool apart = r.job.participants > 0;
-  if (together) return {apart ? "participants_froze" : "lockmark_froze", std::move(values)};
-  values.insert(values.begin(), fmt::format("{}", worst->first + 1));
+  if (together)
+    return (apart ? msg<"participants_froze"> : msg<"lockmark_froze">)(stalled, window, length,
+                                                                       start);
+  std::string worker = std::to_string(worst->first + 1);
   for (const load_host& h : r.hosts) {
     if (std::ranges::count(h.participants, worst->first) == 0) continue;
-    values.front() += fmt::format(" (agent {} on {})", h.name, h.host);
+    worker += fmt::format(" (agent {} on {})", h.name, h.host);
   }
-  return {apart ? "participant_froze" : "thread_froze", std::move(values)};
+  return (apart ? msg<"participant_froze"> : msg<"thread_froze">)(worker, stalled, window, length,
+                                                                  start);
 }
 
 // One for each participant that was hit: of a fault on several, only its plan tells whom.
@@ -174,8 +174,8 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) 
   const auto groups = grouped(all);
   for (std::size_t i = 0; i < std::min(groups.size(), most_marks); ++i) {
     add_mark(r, groups[i].span, mark_of_workers,
-             fmt::format("{} stalled for {} s (not an injected fault)", who(r, groups[i].workers),
-                         told_s(groups[i].span.for_ns)));
+             fmt::format("{} stalled for {:.2f} s (not an injected fault)",
+                         who(r, groups[i].workers), as_seconds(groups[i].span.for_ns)));
   }
   sort_marks(r);
   take_out_of_gap(r.found, groups);
@@ -188,8 +188,7 @@ bool was_stopped(const result& r) {
 
 cause stop_of(const result& r) {
   const auto ns = std::llround(r.self.frozen.worst_share * static_cast<double>(r.window_ns));
-  return {cause_kind::load_generator,
-          {"bottleneck_stopped", {told_s(ns), told_s(r.window_ns)}},
+  return {cause_kind::load_generator, msg<"bottleneck_stopped">(arg::ns(ns), arg::ns(r.window_ns)),
           resource::host};
 }
 
@@ -206,14 +205,15 @@ void judge_own_freezes(result& r, std::span<const freeze> of_lockmark,
     if (mine.suspended_ns == 0) mine.suspended_at_ns = f.from_ns - start_ns;
     mine.suspended_ns += f.for_ns;
     add_mark(r, {f.from_ns, 0, 0}, mark_of_machine,
-             fmt::format("the machine was suspended for {} s", told_s(f.for_ns)));
+             fmt::format("the machine was suspended for {:.2f} s", as_seconds(f.for_ns)));
   }
   std::size_t marks = 0;
   for (const freeze& f : of_lockmark) {
     const freeze inside = within(f, start_ns, end_ns);
     if (r.job.participants == 0 || inside.for_ns <= 0 || ++marks > most_marks) continue;
-    add_mark(r, inside, mark_of_lockmark,
-             fmt::format("the main lockmark process stalled for {} s", told_s(inside.for_ns)));
+    add_mark(
+        r, inside, mark_of_lockmark,
+        fmt::format("the main lockmark process stalled for {:.2f} s", as_seconds(inside.for_ns)));
   }
   sort_marks(r);
 }

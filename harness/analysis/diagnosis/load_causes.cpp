@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/job/operations.hpp"
 
 namespace lockmark::run {
@@ -20,10 +21,9 @@ double total_ns(const result& r, series s) {
 cause too_few_clients(const result& r) {
   if (r.job.ramps_clients())
     return {cause_kind::clients,
-            {"bottleneck_stage_clients", {fmt::to_string(config::stages_of(r.job).most_clients())}},
+            msg<"bottleneck_stage_clients">(config::stages_of(r.job).most_clients()),
             resource::clients};
-  return {cause_kind::clients,
-          {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}},
+  return {cause_kind::clients, msg<"bottleneck_clients">(r.job.clients_in_all()),
           resource::clients};
 }
 
@@ -78,9 +78,8 @@ double thinking_share(const result& r, const wait_analysis& waits) {
 std::optional<cause> shared_cpu(const result& r) {
   const double server = server_cpu_share(r).value_or(0);
   if (!r.client && server > 0 && server + r.busiest_worker >= saturated_cpu_share) {
-    return cause{
-        server > r.busiest_worker ? cause_kind::server : cause_kind::load_generator,
-        {"bottleneck_both_cpus", {whole_percent(r.busiest_worker), whole_percent(server)}}};
+    return cause{server > r.busiest_worker ? cause_kind::server : cause_kind::load_generator,
+                 msg<"bottleneck_both_cpus">(arg::share(r.busiest_worker), arg::share(server))};
   }
   // Clients that poll use the CPU because they wait, and not the other way around.
   const auto commands = r.server.find("commands");
@@ -90,8 +89,7 @@ std::optional<cause> shared_cpu(const result& r) {
   if (polls || !fills_machine(r.self)) return std::nullopt;
   return cause{
       cause_kind::load_generator,
-      {"bottleneck_machine_cpu",
-       {fmt::format("{:.1f}", r.self.sharing.run_cores), fmt::to_string(r.self.sharing.cores)}}};
+      msg<"bottleneck_machine_cpu">(arg::number(r.self.sharing.run_cores), r.self.sharing.cores)};
 }
 
 }  // namespace
@@ -118,12 +116,10 @@ std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits)
     return std::nullopt;
   if (size < r.job.clients && waits.pool_share() >= tail_share)
     return cause{cause_kind::pool,
-                 {"bottleneck_pool", {waits.percent_in_pool(), fmt::to_string(size)}},
+                 msg<"bottleneck_pool">(arg::share(waits.profile_share_in_pool()), size),
                  resource::pool};
   return cause{cause_kind::clients,
-               {"bottleneck_clients_and_pool",
-                {fmt::to_string(r.job.clients_in_all()), fmt::to_string(size)}},
-               resource::clients};
+               msg<"bottleneck_clients_and_pool">(r.job.clients_in_all(), size), resource::clients};
 }
 
 // Arrivals that are further apart than one turn at the lock meet only after a stall.
@@ -139,9 +135,9 @@ std::optional<message> arrivals_without_contention(const result& r) {
   const double met = static_cast<double>(r.found.chances) / static_cast<double>(r.attempts());
   if (turn_ns * r.self.offered_per_s >= 1e9 || met > share_due_to_stalls || r.tps() == 0)
     return std::nullopt;
-  return message{"even_arrivals",
-                 {job.rate ? fmt::format("--rate {}:random", config::print_rate(*job.rate))
-                           : "--set load.loop=poisson"}};
+  return msg<"even_arrivals">(job.rate
+                                  ? fmt::format("--rate {}:random", config::print_rate(*job.rate))
+                                  : "--set load.loop=poisson");
 }
 
 bool holders_take_turns(const result& r) {
@@ -169,7 +165,7 @@ std::optional<cause> refused_further_keys(const result& r) {
       is_negligible(refused, r.attempts()))
     return std::nullopt;
   const double share = static_cast<double>(refused) / static_cast<double>(r.attempts());
-  return cause{cause_kind::hot_key, {"bottleneck_gave_up", {whole_percent(share)}}, resource::keys};
+  return cause{cause_kind::hot_key, msg<"bottleneck_gave_up">(arg::share(share)), resource::keys};
 }
 
 std::optional<cause> unindexed_rows(const result& r) {
@@ -178,43 +174,43 @@ std::optional<cause> unindexed_rows(const result& r) {
   if (is_most(total_ns(r, series::hold) + total_ns(r, series::release),
               total_ns(r, series::service)))
     return std::nullopt;
-  return cause{cause_kind::hot_key, {"bottleneck_unindexed", {}}, resource::keys};
+  return cause{cause_kind::hot_key, msg<"bottleneck_unindexed">(), resource::keys};
 }
 
 cause without_saturation(const result& r, const wait_analysis& waits) {
   const bool has_kept_up = r.job.arrives_by_rate() && !r.verdict.saturated;
   if (const auto failed = r.totals.writes.endings.unsuccessful();
       reaches_tail(failed, r.attempts()) && failed > 0) {
-    return {cause_kind::unknown, {"bottleneck_not_committed", {fmt::to_string(failed)}}};
+    return {cause_kind::unknown, msg<"bottleneck_not_committed">(failed)};
   }
   if (fails_without_overload(r)) {
-    const std::string share = whole_percent(share_not_granted(r));
+    const arg::share share(share_not_granted(r));
     const bool were_refused =
         is_most(r.totals.counts[counter::refused_busy], r.totals.counts.not_granted());
     if (were_refused && is_most(waits.contended_share(), share_not_granted(r)))
-      return {cause_kind::hot_key, {"bottleneck_gave_up", {share}}, resource::keys};
+      return {cause_kind::hot_key, msg<"bottleneck_gave_up">(share), resource::keys};
     return {has_kept_up && were_refused ? cause_kind::none : cause_kind::unknown,
-            {"bottleneck_not_granted", {share}}};
+            msg<"bottleneck_not_granted">(share)};
   }
   // Keys, calls and the pool may each have kept the clients busy.
   if (has_kept_up && r.job.burst == 0 && r.self.queued_share >= notable_queue_share &&
       total_ns(r, series::queue_lag) >= slow_tail_ns * static_cast<double>(r.attempts()))
-    return {cause_kind::unknown, {"bottleneck_unknown", {}}};
+    return {cause_kind::unknown, msg<"bottleneck_unknown">()};
   if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < most_share ||
                       r.job.burst > 0 || r.job.clients_in_all() == 1)) {
     const bool can_be_searched = r.job.work == work_pool::none && r.job.burst == 0;
     return {cause_kind::none,
-            {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}},
+            can_be_searched ? msg<"bottleneck_none">() : msg<"bottleneck_kept_up">(),
             resource::clients};
   }
   if (const std::size_t unserved = unserved_clients(r); unserved > 0) {
-    return {cause_kind::unknown, {"bottleneck_unserved", {fmt::to_string(unserved)}}};
+    return {cause_kind::unknown, msg<"bottleneck_unserved">(unserved)};
   }
   if (mostly_thinks(r, waits)) {
-    return {cause_kind::none,
-            {"bottleneck_thinking",
-             {fmt::format("{:.0f}", std::floor(100 * thinking_share(r, waits)))}},
-            resource::clients};
+    return {
+        cause_kind::none,
+        msg<"bottleneck_thinking">(arg::share(std::floor(100 * thinking_share(r, waits)) / 100)),
+        resource::clients};
   }
   // Whether further clients would use the idle time of these keys depends on the lock.
   const double held_ns =
@@ -230,17 +226,16 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
           : 0;
   if (((may_lose_it && is_most(held_ns, r.window_ns)) || taken >= full_key_share) &&
       !r.job.has_private_keys() && !r.job.arrives_by_rate())
-    return {cause_kind::unknown, {"bottleneck_unknown", {}}};
+    return {cause_kind::unknown, msg<"bottleneck_unknown">()};
   if (has_room_for_clients(r, waits)) return find_full_pool(r, waits).value_or(too_few_clients(r));
   if (auto cpu = shared_cpu(r)) return *cpu;
   if (!r.client && !server_cpu_share(r)) {
-    return {cause_kind::server, {"bottleneck_server", {whole_percent(waits.call_share())}}};
+    return {cause_kind::server, msg<"bottleneck_server">(arg::share(waits.call_share()))};
   }
   const std::optional<double> lone_ns = waits.lone_acquire_ns();
-  if (!lone_ns) return {cause_kind::unknown, {"bottleneck_unknown", {}}};
-  return {cause_kind::unknown,
-          {"bottleneck_slower_under_load",
-           {rough_time(waits.loaded_acquire_ns()), rough_time(*lone_ns)}}};
+  if (!lone_ns) return {cause_kind::unknown, msg<"bottleneck_unknown">()};
+  return {cause_kind::unknown, msg<"bottleneck_slower_under_load">(
+                                   arg::ns(waits.loaded_acquire_ns()), arg::ns(*lone_ns))};
 }
 
 bool mostly_thinks(const result& r, const wait_analysis& waits) {
@@ -267,16 +262,14 @@ std::optional<cause> oversized_burst(const result& r) {
   const auto wait_ns = static_cast<double>(r.job.longest_wait().count());
   if (static_cast<double>(holds) * hold_ns <= wait_ns + arrivals_ns) return std::nullopt;
   if (auto both = wait_analysis(r).key_and_pool()) return both;
-  return cause{
-      cause_kind::hot_key,
-      {"bottleneck_burst", {fmt::to_string(holds), rough_time(hold_ns), rough_time(wait_ns)}},
-      resource::keys};
+  return cause{cause_kind::hot_key,
+               msg<"bottleneck_burst">(holds, arg::ns(hold_ns), arg::ns(wait_ns)), resource::keys};
 }
 
 cause starved_machine(const result& r) {
-  const message why = fails_without_overload(r) ? message{"bottleneck_starved_failing",
-                                                          {whole_percent(share_not_granted(r))}}
-                                                : message{"bottleneck_starved", {}};
+  const message why = fails_without_overload(r)
+                          ? msg<"bottleneck_starved_failing">(arg::share(share_not_granted(r)))
+                          : msg<"bottleneck_starved">();
   return {cause_kind::load_generator, why, resource::host};
 }
 

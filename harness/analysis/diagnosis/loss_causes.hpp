@@ -12,8 +12,13 @@
 
 namespace lockmark::run {
 
-// Their names in run.json. `has_missing`: the database lacks commits that it acknowledged.
-std::vector<std::string> loss_causes(const result& r, bool has_overwritten, bool has_missing);
+struct loss_cause {
+  std::string name;  // in run.json
+  message clause;
+};
+
+// `has_missing`: the database lacks commits that it acknowledged.
+std::vector<loss_cause> loss_causes(const result& r, bool has_overwritten, bool has_missing);
 
 // REQUIRES: the rows were counted, and no update was lost.
 std::optional<message> protection_of(const result& r);

@@ -8,7 +8,7 @@
 #include <set>
 #include <span>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/job/target/url.hpp"
 #include "harness/measure/check/progress_thresholds.hpp"
 
@@ -148,9 +148,8 @@ std::optional<cause> find_server_errors(const result& r) {
                      max_failed_share * static_cast<double>(r.attempts()))
     return std::nullopt;
   return cause{cause_kind::errors,
-               {"bottleneck_failing_server",
-                {server->address, fmt::to_string(server->errors),
-                 fmt::to_string(server->all_errors), server->example}},
+               msg<"bottleneck_failing_server">(server->address, server->errors, server->all_errors,
+                                                server->example),
                resource::outage};
 }
 
@@ -168,12 +167,13 @@ std::optional<cause> find_slow_server(const result& r, const wait_analysis& wait
     slow.push_back(node.address);
     excess_ns += node.calls * (node.mean_ns - next_ns);
   }
-  return cause{cause_kind::server,
-               {slow.size() == 1 ? "bottleneck_slow_server" : "bottleneck_slow_servers",
-                {fmt::format("{}", fmt::join(slow, ", ")), rough_time(last_slow->mean_ns),
-                 rough_time(next_ns)}},
-               resource::server,
-               excess_ns};
+  return cause{
+      cause_kind::server,
+      (slow.size() == 1 ? msg<"bottleneck_slow_server">
+                        : msg<"bottleneck_slow_servers">)(fmt::format("{}", fmt::join(slow, ", ")),
+                                                          arg::ns(last_slow->mean_ns),
+                                                          arg::ns(next_ns)),
+      resource::server, excess_ns};
 }
 
 std::optional<paused_server> find_paused_server(const result& r) {
@@ -206,14 +206,12 @@ std::optional<cause> find_cluster_stall(const result& r) {
   if (std::ranges::count_if(silent_ns, is_alike) > 1) {
     if (!stall) return std::nullopt;
     return cause{cause_kind::unknown,
-                 {"bottleneck_stalled_period", {fmt::format("{:.1f}", stall->until_s)}},
-                 resource::stalls,
+                 msg<"bottleneck_stalled_period">(arg::seconds(stall->until_s)), resource::stalls,
                  stall->excess_ns};
   }
   return cause{cause_kind::server,
-               {"bottleneck_stalled_server", {worst.first, tenths_of_seconds(worst.second)}},
-               resource::stalls,
-               stall ? stall->excess_ns : in_calls_ns + tail[waits::part::held]};
+               msg<"bottleneck_stalled_server">(worst.first, arg::ns(worst.second)),
+               resource::stalls, stall ? stall->excess_ns : in_calls_ns + tail[waits::part::held]};
 }
 
 std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns) {

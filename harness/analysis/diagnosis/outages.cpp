@@ -1,13 +1,11 @@
 #include "harness/analysis/diagnosis/outages.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <ranges>
 
 #include "harness/analysis/diagnosis/excuses.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -61,15 +59,14 @@ void end_with_lease(const result& r, waits::wait_behind_dead& holders,
 // `has_failed`: calls failed, or the server was lost.
 message describe_outage(const result& r, bool has_failed) {
   const findings& found = r.found;
-  const std::string length = tenths_of_seconds(found.longest_gap_ns);
-  const std::string start = tenths_of_seconds(found.gap_began_ns - r.window_start_ns);
+  const arg::ns length(found.longest_gap_ns);
+  const arg::ns start(found.gap_began_ns - r.window_start_ns);
   if (const auto server = find_failing_server(r, 1))
-    return {"bottleneck_server_outage",
-            {length, start, fmt::to_string(server->errors), server->address}};
+    return msg<"bottleneck_server_outage">(length, start, server->errors, server->address);
   if (const auto node = find_paused_server(r);
       node && is_most(node->longest_ns, found.longest_gap_ns))
-    return {"bottleneck_paused_server_outage",
-            {length, start, node->address, rough_time(node->longest_ns)}};
+    return msg<"bottleneck_paused_server_outage">(length, start, node->address,
+                                                  arg::ns(node->longest_ns));
   const bool has_ended = found.gap_began_ns + found.longest_gap_ns + check::prompt_ns <
                          r.window_start_ns + r.window_ns;
   const bool has_passed = has_ended && has_one_stall(r) && r.success_rate() == 1;
@@ -77,13 +74,14 @@ message describe_outage(const result& r, bool has_failed) {
     const std::int64_t at_ns = time_in(r, f.at_s);
     if (!f.is_harmless &&
         covers_gap(r, at_ns, std::max(at_ns + f.blocked_ns, time_in(r, f.at_s + f.for_s))))
-      return {has_passed ? "bottleneck_fault_stall" : "bottleneck_fault_outage",
-              {fmt::format("{:.1f}", f.at_s), length}};
+      return (has_passed ? msg<"bottleneck_fault_stall">
+                         : msg<"bottleneck_fault_outage">)(arg::seconds(f.at_s), length);
   }
-  if (has_failed) return {r.client ? "bottleneck_no_return" : "bottleneck_no_reply", {length}};
-  if (server_kept_replying(r)) return {"bottleneck_no_grant", {length}};
-  return has_passed ? message{"bottleneck_passing_stall", {length, start}}
-                    : message{"bottleneck_stall", {length}};
+  if (has_failed)
+    return (r.client ? msg<"bottleneck_no_return"> : msg<"bottleneck_no_reply">)(length);
+  if (server_kept_replying(r)) return msg<"bottleneck_no_grant">(length);
+  return has_passed ? msg<"bottleneck_passing_stall">(length, start)
+                    : msg<"bottleneck_stall">(length);
 }
 
 // The checks may have seen only some keys or one agent's clients. The gaps are between all grants.
@@ -159,19 +157,19 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
 std::vector<dead_process_cause> find_dead_processes(const result& r, const wait_analysis& waits) {
   const bool may_have_queue = r.lock_has.has(feature::server_wait) || r.client;
   std::vector<dead_process_cause> all;
-  const auto add = [&](const waits::wait_behind_dead& wait, const char* id) {
+  const auto add = [&](const waits::wait_behind_dead& wait,
+                       pattern<arg::seconds, arg::seconds> finding) {
     if (wait.ns <= 0) return;
-    const message text{id,
-                       {tenths_of_seconds(wait.from_ns - r.window_start_ns),
-                        tenths_of_seconds(wait.until_ns - r.window_start_ns)}};
+    const message text = finding(arg::ns(wait.from_ns - r.window_start_ns),
+                                 arg::ns(wait.until_ns - r.window_start_ns));
     all.push_back({{cause_kind::outage, text, resource::outage, waits.of_all_keys(wait.ns)},
                    covers_gap(r, wait.from_ns, wait.until_ns)});
   };
   waits::wait_behind_dead holders = r.found.waits.dead_holders;
   waits::wait_behind_dead waiters = r.found.waits.dead_waiters;
   if (may_have_queue) end_with_lease(r, holders, waiters);
-  add(holders, "bottleneck_dead_holders");
-  if (may_have_queue) add(waiters, "bottleneck_dead_waiters");
+  add(holders, msg<"bottleneck_dead_holders">);
+  if (may_have_queue) add(waiters, msg<"bottleneck_dead_waiters">);
   std::ranges::sort(all, std::greater{}, [](const dead_process_cause& d) { return d.why.ns; });
   return all;
 }
@@ -189,12 +187,10 @@ std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& w
   const double ns = slow[waits::part::free] + slow[waits::part::releasing];
   if (!is_most(r.found.fairness.longest_wait_ns(), longest_ns) || ns < slow[waits::part::held])
     return std::nullopt;
-  return cause{
-      cause_kind::outage,
-      {"bottleneck_fault",
-       {fmt::format("{:.1f}", worst->at_s), tenths_of_seconds(r.found.fairness.longest_wait_ns())}},
-      resource::outage,
-      ns + slow[waits::part::held]};
+  return cause{cause_kind::outage,
+               msg<"bottleneck_fault">(arg::seconds(worst->at_s),
+                                       arg::ns(r.found.fairness.longest_wait_ns())),
+               resource::outage, ns + slow[waits::part::held]};
 }
 
 }  // namespace lockmark::run

@@ -1,12 +1,10 @@
 #include "harness/analysis/diagnosis/progress_rules.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "harness/analysis/diagnosis/excuses.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/api/external_session.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/job/faults/kind.hpp"
 
 namespace lockmark::run {
@@ -121,14 +119,13 @@ time_point progress_rules::leak_expires(const check::suspect_key& k) const {
   return from_ns(k.released_ns) + expiry_ + slowest_handoff;
 }
 
-key_progress progress_rules::describe(const check::suspect_key& k, progress_state state,
-                                      const char* id) const {
+key_progress progress_rules::describe(
+    const check::suspect_key& k, progress_state state,
+    pattern<arg::count, arg::seconds, arg::seconds> summary) const {
   const std::int64_t blocked_ns = std::max<std::int64_t>(0, k.blocked_until_ns - to_ns(since(k)));
   const std::int64_t allowed_ns = std::max(allowance(k), longest_option_).count();
   return {k.key, state, blocked_ns, allowed_ns,
-          message{id,
-                  {fmt::to_string(k.key), tenths_of_seconds(blocked_ns),
-                   tenths_of_seconds(allowed_ns)}}};
+          summary(k.key, arg::ns(blocked_ns), arg::ns(allowed_ns))};
 }
 
 key_progress progress_rules::overdue(const check::suspect_key& k) const {
@@ -137,10 +134,10 @@ key_progress progress_rules::overdue(const check::suspect_key& k) const {
                                 !has_.has(feature::session_bound);
   const bool follows_fault = first_fault_ <= from_ns(k.since_ns + check::reconnect_ns);
   if ((expiry_ == 0s || unreliable_lease) && (k.abandoned || follows_fault)) {
-    return describe(k, progress_state::expected, "stuck_expected");
+    return describe(k, progress_state::expected, msg<"stuck_expected">);
   }
   const bool reentered = k.reentered && from_ns(k.granted_ns) > since(k) + slowest_handoff;
-  return describe(k, progress_state::stuck, reentered ? "stuck_reentered" : "stuck");
+  return describe(k, progress_state::stuck, reentered ? msg<"stuck_reentered"> : msg<"stuck">);
 }
 
 // A client that re-enters a leaked lock also extends its lease, so the leak ends one lease after
@@ -172,13 +169,13 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
 }
 
 key_progress progress_rules::not_due(const check::suspect_key& k) const {
-  return describe(k, progress_state::unconfirmed, "progress_not_due");
+  return describe(k, progress_state::unconfirmed, msg<"progress_not_due">);
 }
 
 key_progress progress_rules::undecided(const check::suspect_key& k,
                                        const std::string& reason) const {
   key_progress found = not_due(k);
-  found.summary = {"progress_undecided", {fmt::to_string(k.key), reason}};
+  found.summary = msg<"progress_undecided">(k.key, reason);
   return found;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "harness/analysis/result.hpp"
+#include "harness/base/messages/pattern.hpp"
 
 namespace lockmark::run {
 
@@ -39,7 +40,9 @@ class progress_rules {
  private:
   time_point since(const check::suspect_key& k) const;
   duration allowance(const check::suspect_key& k) const;
-  key_progress describe(const check::suspect_key& k, progress_state state, const char* id) const;
+  // `summary` takes the key, the time for which it was blocked, and the time that was allowed.
+  key_progress describe(const check::suspect_key& k, progress_state state,
+                        pattern<arg::count, arg::seconds, arg::seconds> summary) const;
 
   const result& run_;
   features has_;

@@ -1,12 +1,10 @@
 #include "harness/analysis/diagnosis/server_causes.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/base/durability.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -44,9 +42,9 @@ double time_share_of(const server_work& work, const result& r) {
 }
 
 // A library may send any command.
-const char* stall_sentence(const server_work& work, const result& r) {
-  if (work.kind != work_kind::other_clients) return "bottleneck_server_stall";
-  return r.client ? "bottleneck_some_client" : "bottleneck_other_client";
+pattern<arg::text, arg::ns, arg::share> stall_sentence(const server_work& work, const result& r) {
+  if (work.kind != work_kind::other_clients) return msg<"bottleneck_server_stall">;
+  return r.client ? msg<"bottleneck_some_client"> : msg<"bottleneck_other_client">;
 }
 
 // A server that waits for a core in the middle of a step reports that time as part of the step.
@@ -70,10 +68,9 @@ std::optional<cause> sampled_wait(const server_work& work, const result& r,
     return std::nullopt;
   const double share = std::min(1.0, waited_ns / std::max(1.0, times.in_calls));
   return cause{cause_kind::server,
-               {is_of_others ? "bottleneck_server_blocked" : "bottleneck_server_wait",
-                {work.name, whole_percent(share)}},
-               is_of_others ? resource::stalls : resource::clients,
-               share * times.in_calls};
+               (is_of_others ? msg<"bottleneck_server_blocked">
+                             : msg<"bottleneck_server_wait">)(work.name, arg::share(share)),
+               is_of_others ? resource::stalls : resource::clients, share * times.in_calls};
 }
 
 std::optional<cause> write_step(const server_work& work, const result& r,
@@ -105,12 +102,12 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const bool is_saturated = work.kind == work_kind::log_sync && busy >= saturated_fsync_share;
   const double share =
       is_saturated ? 1 : explained_ns / (waits.loaded_acquire_ns() + releases.mean_ns());
-  return cause{
-      cause_kind::server,
-      {!is_most(step_ns, share * call_ns) ? "bottleneck_server_steps" : "bottleneck_server_step",
-       {work.name, rough_time(std::min(step_ns, call_ns)), rough_time(call_ns)}},
-      is_saturated ? resource::server : resource::clients,
-      share * calls_ns};
+  return cause{cause_kind::server,
+               (!is_most(step_ns, share * call_ns)
+                    ? msg<"bottleneck_server_steps">
+                    : msg<"bottleneck_server_step">)(work.name, arg::ns(std::min(step_ns, call_ns)),
+                                                     arg::ns(call_ns)),
+               is_saturated ? resource::server : resource::clients, share * calls_ns};
 }
 
 }  // namespace
@@ -129,14 +126,13 @@ std::optional<cause> saturated_server(const result& r) {
   if (cpu < saturated_cpu_share && disk < saturated_fsync_share) return std::nullopt;
   if (const auto own = static_cast<double>(r.sent.commands);
       !r.client && own > 0 && server_commands(r) > most_commands_per_request * own) {
-    return cause{
-        cause_kind::server,
-        {"bottleneck_server_shared",
-         {whole_percent(std::max(cpu, disk)), fmt::format("{:.0f}", server_commands(r) / own)}}};
+    return cause{cause_kind::server,
+                 msg<"bottleneck_server_shared">(arg::share(std::max(cpu, disk)),
+                                                 arg::number(server_commands(r) / own))};
   }
   if (cpu >= saturated_cpu_share)
-    return cause{cause_kind::server, {"bottleneck_server_cpu", {whole_percent(cpu)}}};
-  return cause{cause_kind::server, {"bottleneck_server_disk", {whole_percent(disk)}}};
+    return cause{cause_kind::server, msg<"bottleneck_server_cpu">(arg::share(cpu))};
+  return cause{cause_kind::server, msg<"bottleneck_server_disk">(arg::share(disk))};
 }
 
 std::optional<server_stall> find_server_stall(const result& r, const wait_analysis& waits) {
@@ -166,8 +162,7 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
         work.kind == work_kind::other_clients ? (1 + most_share) * cost_ns : cost_ns;
     if (!is_notable || rank <= highest_rank) continue;
     highest_rank = rank;
-    const message what{stall_sentence(work, r),
-                       {work.name, rough_time(each_ns), fmt::format("{:.2g}", 100 * share)}};
+    const message what = stall_sentence(work, r)(work.name, arg::ns(each_ns), arg::share(share));
     worst = server_stall{{cause_kind::server, what, resource::stalls, cost_ns}, each_ns};
   }
   return worst;
@@ -205,14 +200,14 @@ std::vector<message> server_costs(const result& r) {
       !has_harmful_faults(r.job)) {
     const bool polls = !is_most(r.attempts(), r.totals.counts[counter::tries]);
     costs.push_back(
-        {polls ? "cost_polling" : "cost_commands",
-         {fmt::format("{:.0f}", commands / grants),
-          fmt::format("{:.0f}", commands / std::max(r.window_s(), r.server_counted_s))}});
+        (polls ? msg<"cost_polling">
+               : msg<"cost_commands">)(arg::number(commands / grants),
+                                       arg::rate(commands /
+                                                 std::max(r.window_s(), r.server_counted_s))));
   }
   if (const auto items = items_per_grant(r); items && !r.server_did.is_trimmed) {
-    costs.push_back({"cost_items",
-                     {fmt::format("{:.1f}", *items), r.server_did.item_unit,
-                      fmt::to_string(r.server_did.items)}});
+    costs.push_back(
+        msg<"cost_items">(arg::number(*items), r.server_did.item_unit, r.server_did.items));
   }
   const bool has_slow_calls =
       std::ranges::count(r.account.named, cause_kind::slow_acquire, &cause::kind) > 0;
@@ -223,7 +218,7 @@ std::vector<message> server_costs(const result& r) {
       std::ranges::any_of(r.server_is, syncs_each_change) &&
       std::ranges::count(r.server_did.work, work_kind::log_sync, &server_work::kind) == 0;
   if (has_slow_calls && syncs_unseen && r.job.rtt == duration{})
-    costs.push_back({"cost_unseen_sync", {}});
+    costs.push_back(msg<"cost_unseen_sync">());
   return costs;
 }
 

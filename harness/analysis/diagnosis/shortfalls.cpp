@@ -1,13 +1,12 @@
 #include "harness/analysis/diagnosis/shortfalls.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "harness/analysis/diagnosis/client_queue.hpp"
 #include "harness/analysis/diagnosis/excuses.hpp"
 #include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 
 namespace lockmark::run {
 
@@ -23,8 +22,7 @@ void check_locks_were_held(result& r) {
   if (lost < fewest_losses || !is_most(lost, n[counter::granted]) || may_have_expired) return;
   // A lock can expire while its client waits for a failed server.
   if (r.violations() > 0 || find_failing_server(r)) return;
-  r.shortfalls.push_back(
-      {"locks_not_held", {fmt::to_string(lost), fmt::to_string(n[counter::granted])}});
+  r.shortfalls.push_back(msg<"locks_not_held">(lost, n[counter::granted]));
 }
 
 void apply_shortfalls(result& r) {

@@ -6,8 +6,9 @@
 #include <cmath>
 #include <utility>
 
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/progress_rules.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
+#include "harness/base/numerals.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -88,7 +89,7 @@ std::string describe_takeover(const result& r) {
   if (r.faults.empty()) return "none, because the run ended before its fault";
   if (const fault_finding* const outage = unanswered_fault(r)) {
     return fmt::format("none in the {} for which {} lasted, and the holder {}",
-                       rough_time(1e9 * outage->for_s), name_of(*outage, r),
+                       rough_duration_numeral(1e9 * outage->for_s).text(), name_of(*outage, r),
                        outage->keys.empty() ? "kept the lock" : "got the lock again");
   }
   const fault_finding* const f = worst_fault(r);
@@ -102,11 +103,11 @@ std::string describe_takeover(const result& r) {
   const std::string fault = name_of(*f, r);
   if (!f->recovery_ns) {
     return fmt::format("no standby got the lock in the {} after {}, although the holder {}",
-                       rough_time(ns_after(*f, r)), fault,
+                       rough_duration_numeral(ns_after(*f, r)).text(), fault,
                        f->keys_never.empty() ? "lost it" : "died");
   }
   return fmt::format("a standby got the lock {} after {}",
-                     rough_time(static_cast<double>(*f->recovery_ns)), fault);
+                     rough_duration_numeral(static_cast<double>(*f->recovery_ns)).text(), fault);
 }
 
 void judge_takeover(result& r) {
@@ -114,7 +115,7 @@ void judge_takeover(result& r) {
   if (r.violations() > 0) return;
   if (r.progress.state() >= progress_state::expected) return;  // the final probe has explained it
   const fault_finding* const worst = worst_fault(r);
-  if (worst == nullptr && r.found.orphaned > 0) r.shortfalls.push_back({"no_standby", {}});
+  if (worst == nullptr && r.found.orphaned > 0) r.shortfalls.push_back(msg<"no_standby">());
   if (worst == nullptr) return;
   const fault_finding& f = *worst;
   if (f.recovery_ns) return;
@@ -124,11 +125,9 @@ void judge_takeover(result& r) {
   const duration waited{static_cast<std::int64_t>(ns_after(f, r))};
   const duration expected = f.predicted ? f.predicted->most.value_or(waited) : waited;
   if (f.keys_never.empty() || waited <= 2 * expected + slack) {
-    return r.shortfalls.push_back({"no_takeover_yet", {rough_time(ns_after(f, r))}});
+    return r.shortfalls.push_back(msg<"no_takeover_yet">(arg::ns(ns_after(f, r))));
   }
-  const message why{
-      "stuck_standby",
-      {rough_time(ns_after(f, r)), rough_time(static_cast<double>(expected.count()))}};
+  const message why = msg<"stuck_standby">(arg::ns(ns_after(f, r)), arg::ns(expected.count()));
   add_finding(r.progress, {.key = *f.keys_never.begin(),
                            .state = progress_state::stuck,
                            .blocked_ns = waited.count(),

@@ -13,10 +13,10 @@
 #include "harness/analysis/diagnosis/load_causes.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
 #include "harness/analysis/diagnosis/outages.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/analysis/diagnosis/writes.hpp"
 #include "harness/base/invariant.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/job/key_load.hpp"
 
 namespace lockmark::run {
@@ -152,7 +152,7 @@ class accountant {
       const double ns = late_ns + take_any((stalled * left_.total()) + backlog_ns);
       // Otherwise the stalls reached only the tail, and the rest of the time shows the lock.
       if ((range.changes_answer && !mostly_holds) || r_.verdict.saturated) {
-        book({cause_kind::load_generator, {"bottleneck_host_stalls", {}}, resource::host}, ns);
+        book({cause_kind::load_generator, msg<"bottleneck_host_stalls">(), resource::host}, ns);
       }
     }
     if (const auto stall = find_server_stall(r_, waits_)) {
@@ -286,18 +286,18 @@ class accountant {
     if (has(finding_type::starved) && !slow && !has_kept_up) return book_starvation();
     std::optional<cause> cpu = saturated_server(r_);
     if (!cpu && (has(finding_type::generator_cpu) || has(finding_type::near_floor))) {
-      cpu =
-          cause{cause_kind::load_generator, {"bottleneck_generator", {}}, resource::load_generator};
+      cpu = cause{cause_kind::load_generator, msg<"bottleneck_generator">(),
+                  resource::load_generator};
     }
     if (cpu)
       return book(*cpu, sum_of(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
     book_pauses();
     if (!slow) return;
     if (queues_for_keys_) {
-      slow->advice = {
-          "bottleneck_slow_on_hot_key",
-          {waits_.percent_behind_holders(), rough_time(waits_.lone_acquire_ns().value_or(0)),
-           rough_time(waits_.lone_release_ns().value_or(0))}};
+      slow->advice =
+          msg<"bottleneck_slow_on_hot_key">(arg::share(waits_.profile_share_behind_holders()),
+                                            arg::ns(waits_.lone_acquire_ns().value_or(0)),
+                                            arg::ns(waits_.lone_release_ns().value_or(0)));
     }
     book_on_keys(*slow, take_calls());
   }
@@ -330,7 +330,7 @@ class accountant {
   // A larger pool does not help if the waiters for busy keys would fill that one too.
   void book_pool() {
     if (waits_.pool_share() < notable_queue_share) return;
-    const std::string size = fmt::to_string(r_.job.connections.pool_size);
+    const std::uint64_t size = r_.job.connections.pool_size;
     const waits::split all = r_.found.waits.all();
     const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
     const double turn_ns = (sum_of(series::hold) + sum_of(series::release)) /
@@ -348,10 +348,10 @@ class accountant {
     const std::string key = waits_.hottest_key();
     book(is_full_of_waiters
              ? cause{cause_kind::hot_key,
-                     {"bottleneck_waiters_in_pool", {key.empty() ? "busy keys" : key, size}},
+                     msg<"bottleneck_waiters_in_pool">(key.empty() ? "busy keys" : key, size),
                      resource::keys}
              : cause{cause_kind::pool,
-                     {"bottleneck_pool", {waits_.percent_in_pool(), size}},
+                     msg<"bottleneck_pool">(arg::share(waits_.profile_share_in_pool()), size),
                      resource::pool},
          take_from({&left_.in_pool}));
   }
@@ -363,8 +363,7 @@ class accountant {
                              r_.found.waits.all().share(waits::part::held) >= negligible_share)) {
       book_on_keys(waits_.hot_key(), take_from(for_keys));
     } else if (are_keys_full) {
-      book({cause_kind::hot_key,
-            {"bottleneck_full_keys", {whole_percent(key_utilization(r_))}},
+      book({cause_kind::hot_key, msg<"bottleneck_full_keys">(arg::share(key_utilization(r_))),
             resource::keys},
            sum_of(series::hold) + take_from(for_keys));
     }
@@ -391,7 +390,7 @@ class accountant {
 std::optional<cause> cause_without_account(const result& r) {
   if (r.totals.counts.answered() > 0) {
     return find_deadlocks(r, 0).value_or(
-        cause{cause_kind::unknown, {"bottleneck_burst_with_fault", {}}});
+        cause{cause_kind::unknown, msg<"bottleneck_burst_with_fault">()});
   }
   return find_deadlocks(r, 0);
 }
@@ -423,7 +422,7 @@ time_account account_for_time(const result& r) {
   time_account account;
   if (r.window_ns <= 0) return account;
   if (client_hangs(r)) {
-    account.named.push_back({cause_kind::hang, {"bottleneck_hang", {}}, resource::outage});
+    account.named.push_back({cause_kind::hang, msg<"bottleneck_hang">(), resource::outage});
   } else if (const std::optional<cause> sold_out = find_sell_out(r)) {
     account.named.push_back(*sold_out);
   } else if (r.job.is_standby()) {

@@ -1,16 +1,14 @@
 #include "harness/analysis/diagnosis/unserved_findings.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <tuple>
 
 #include "harness/analysis/diagnosis/interval_judge.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
 #include "harness/analysis/diagnosis/outages.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/recoveries.hpp"
 #include "harness/base/invariant.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -30,37 +28,25 @@ std::vector<excuse> explained_by(const std::vector<unserved_finding>& found,
   return all;
 }
 
-std::string seconds_text(const result& r, std::int64_t ns) {
-  return tenths_of_seconds(ns - r.window_start_ns);
-}
-
 unserved_finding finding_of(const result& r, const unserved_interval& i, bool is_leak) {
-  const auto make = [&](unserved_kind what, const char* id, std::optional<std::uint32_t> key,
+  const arg::ns from(i.from_ns - r.window_start_ns), until(i.until_ns - r.window_start_ns);
+  const auto make = [&](unserved_kind what, message text, std::optional<std::uint32_t> key,
                         std::optional<std::uint32_t> client) {
-    message text{id, {}};
-    if (client) {
-      text.values = {fmt::to_string(*client / r.job.clients),
-                     fmt::to_string(*client % r.job.clients)};
-    }
-    if (key) text.values.push_back(fmt::to_string(*key));
-    text.values.insert(text.values.end(),
-                       {seconds_text(r, i.from_ns), seconds_text(r, i.until_ns)});
     // A client that loses races for a key shows an unfair lock, and not a stalled server.
     const bool may_be_stall = client && is_most(i.waited_ns, i.length_ns());
-    return unserved_finding{what,
-                            key,
-                            client,
-                            i.from_ns,
-                            i.until_ns,
-                            std::move(text),
-                            may_be_stall ? server_of(r, *client, i.from_ns) : ""};
+    const std::string server = may_be_stall ? server_of(r, *client, i.from_ns) : "";
+    return unserved_finding{what, key, client, i.from_ns, i.until_ns, std::move(text), server};
   };
   using enum unserved_kind;
-  if (is_leak) return make(leak, "unserved_leak", i.key, {});
-  if (i.scope == unserved_scope::all) return make(outage, "unserved_all", {}, {});
-  if (i.scope == unserved_scope::client) return make(starvation, "unserved_client", {}, i.client);
-  if (i.has_many_clients) return make(blocked_key, "unserved_key", i.key, {});
-  return make(starvation, "unserved_request", i.key, i.client);
+  if (is_leak) return make(leak, msg<"unserved_leak">(i.key, from, until), i.key, {});
+  if (i.scope == unserved_scope::all) return make(outage, msg<"unserved_all">(from, until), {}, {});
+  if (i.scope != unserved_scope::client && i.has_many_clients)
+    return make(blocked_key, msg<"unserved_key">(i.key, from, until), i.key, {});
+  const std::uint64_t instance = i.client / r.job.clients, client = i.client % r.job.clients;
+  if (i.scope == unserved_scope::client)
+    return make(starvation, msg<"unserved_client">(instance, client, from, until), {}, i.client);
+  return make(starvation, msg<"unserved_request">(instance, client, i.key, from, until), i.key,
+              i.client);
 }
 
 // Replaces the findings of one period by one, if all that name a client have the same server.
@@ -82,9 +68,9 @@ void merge_by_server(const result& r, std::vector<unserved_finding>& all) {
     }
     if (!merged.client || merged.server.empty() || has_others || witnesses < 2) continue;
     merged.key = merged.client = std::nullopt;
-    merged.summary = {
-        "unserved_server",
-        {merged.server, seconds_text(r, merged.from_ns), seconds_text(r, merged.until_ns)}};
+    merged.summary =
+        msg<"unserved_server">(merged.server, arg::ns(merged.from_ns - r.window_start_ns),
+                               arg::ns(merged.until_ns - r.window_start_ns));
     const auto first = std::ranges::find_if(all, is_with_it) - all.begin();
     std::erase_if(all, is_with_it);
     all.insert(all.begin() + first, std::move(merged));
@@ -149,7 +135,7 @@ void judge_unserved(result& r, const progress_rules& rules) {
   if (verdict.unserved.empty() &&
       std::ranges::count_if(all, is_long) >= check::most_unserved_intervals) {
     add_finding(verdict,
-                {.state = progress_state::unconfirmed, .summary = {"unserved_unknown", {}}});
+                {.state = progress_state::unconfirmed, .summary = msg<"unserved_unknown">()});
   }
   if (!has_leaks) return;
   add_finding(verdict, {all.front().key, progress_state::unconfirmed, all.front().length_ns(),

@@ -6,8 +6,8 @@
 #include <numeric>
 
 #include "harness/analysis/diagnosis/nodes.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/api/external_session.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/job/operations.hpp"
 
 namespace lockmark::run {
@@ -72,9 +72,8 @@ std::optional<message> long_operation(const result& r) {
       if (other != n && mix[other].first_key == mix[n].first_key) others_ns += waited_ns(other);
     }
     if (!is_most(others_ns, waited_ns(n))) continue;
-    return message{
-        "bottleneck_long_operation",
-        {mix[n].name, fmt::format("{:.2g}", 100 * of_attempts), whole_percent(of_waits)}};
+    return msg<"bottleneck_long_operation">(mix[n].name, arg::share(of_attempts),
+                                            arg::share(of_waits));
   }
   return std::nullopt;
 }
@@ -172,16 +171,14 @@ std::optional<cause> wait_analysis::stalled_calls() const {
   if (is_most(r_.hiccup.max_ns(), longest_ns)) return std::nullopt;
   if (const auto node = find_paused_server(r_); node && is_most(node->longest_ns, longest_ns)) {
     return cause{cause_kind::server,
-                 {"bottleneck_paused_server",
-                  {node->address, rough_time(node->longest_ns), rough_time(node->others_ns)}},
-                 resource::stalls,
-                 stalled_ns};
+                 msg<"bottleneck_paused_server">(node->address, arg::ns(node->longest_ns),
+                                                 arg::ns(node->others_ns)),
+                 resource::stalls, stalled_ns};
   }
-  return cause{cause_kind::unknown,
-               {"bottleneck_stalled_calls",
-                {rough_time(std::max(usual_ns, acquire_ns)), rough_time(longest_ns)}},
-               resource::stalls,
-               stalled_ns};
+  return cause{
+      cause_kind::unknown,
+      msg<"bottleneck_stalled_calls">(arg::ns(std::max(usual_ns, acquire_ns)), arg::ns(longest_ns)),
+      resource::stalls, stalled_ns};
 }
 
 double wait_analysis::blocked_ns() const {
@@ -196,14 +193,14 @@ double wait_analysis::contended_share() const {
   return profile_.contended / std::max(1.0, sums_.attempts);
 }
 
-std::string wait_analysis::percent_behind_holders() const {
-  return whole_percent(sums_.share(part::held) + sums_.share(part::releasing));
+double wait_analysis::profile_share_behind_holders() const {
+  return sums_.share(part::held) + sums_.share(part::releasing);
 }
 
-std::string wait_analysis::percent_in_pool() const {
+double wait_analysis::profile_share_in_pool() const {
   const double ns = (scale_ * sums_[part::queued]) - sum_ns(r_, series::queue_lag) -
                     sum_ns(r_, series::timer_lag);
-  return whole_percent(std::max(0.0, ns) / std::max(1.0, scale_ * sums_.total_ns()));
+  return std::max(0.0, ns) / std::max(1.0, scale_ * sums_.total_ns());
 }
 
 double wait_analysis::pool_share() const {
@@ -228,9 +225,7 @@ std::optional<cause> wait_analysis::hidden_pool() const {
       clear_factor * static_cast<double>(coupled->lag_ns) < acquire_ns) {
     return std::nullopt;
   }
-  return cause{cause_kind::hidden_pool,
-               {"bottleneck_hidden_pool", {}},
-               resource::server,
+  return cause{cause_kind::hidden_pool, msg<"bottleneck_hidden_pool">(), resource::server,
                scale_ * coupled->wait_ns};
 }
 
@@ -262,8 +257,9 @@ std::optional<cause> wait_analysis::late_wake_up() const {
       !is_negligible(retries * call_ns, connections * static_cast<double>(r_.window_ns)))
     return std::nullopt;
   if (gap_ns >= std::max(usual_step_ns, clear_factor * call_ns)) {
-    const char* const id = retries_explain ? "bottleneck_late_retry" : "bottleneck_late_wake";
-    return cause{cause_kind::late_wake, {id, {rough_time(gap_ns)}}, resource::keys};
+    const auto advice =
+        retries_explain ? msg<"bottleneck_late_retry"> : msg<"bottleneck_late_wake">;
+    return cause{cause_kind::late_wake, advice(arg::ns(gap_ns)), resource::keys};
   }
   // A client that takes the key again at once hides the gaps from the mean.
   const auto wanted_ns = static_cast<double>(r_.found.idle_while_wanted_ns + r_.found.held_ns);
@@ -277,11 +273,10 @@ std::optional<cause> wait_analysis::late_wake_up() const {
       idle_ns < named_wait_share * wanted_ns || wanted_ns <= 0)
     return std::nullopt;
   return cause{cause_kind::late_wake,
-               {"bottleneck_sleeping_waiters",
-                {whole_percent(static_cast<double>(r_.found.idle_while_wanted_ns) / wanted_ns),
-                 rough_time(pause_ns)}},
-               resource::keys,
-               scale_ * wait_ns_ * idle_ns / wanted_ns};
+               msg<"bottleneck_sleeping_waiters">(
+                   arg::share(static_cast<double>(r_.found.idle_while_wanted_ns) / wanted_ns),
+                   arg::ns(pause_ns)),
+               resource::keys, scale_ * wait_ns_ * idle_ns / wanted_ns};
 }
 
 // The time of a lone call explains a wait only if calls under load take about as long.
@@ -293,21 +288,18 @@ std::optional<cause> wait_analysis::slow_call() const {
   const double free_ns = sums_[part::free] / (sums_.attempts + profile_.further_keys -
                                               profile_.contended + profile_.handoffs);
   const double release_ns = median_ns(r_, series::release);
-  const std::string acquire = rough_time(*lone_acquire_ns_),
-                    release = rough_time(*lone_release_ns_);
+  const arg::ns acquire(*lone_acquire_ns_), release(*lone_release_ns_);
   // A waiter's acquire overlaps the holder's release, so little of it may be `free`.
   const double acquire_ns =
       std::max(free_ns, std::min(*lone_acquire_ns_, median_ns(r_, series::service)));
   if (explains(*lone_acquire_ns_, acquire_ns) &&
       clear_factor * *lone_acquire_ns_ >= *lone_release_ns_) {
-    return cause{cause_kind::slow_acquire,
-                 {"bottleneck_slow_acquire", {acquire, release}},
+    return cause{cause_kind::slow_acquire, msg<"bottleneck_slow_acquire">(acquire, release),
                  resource::clients};
   }
   if (explains(*lone_release_ns_, release_ns) && release_ns >= median_ns(r_, series::hold) &&
       release_ns >= free_ns) {
-    return cause{cause_kind::slow_release,
-                 {"bottleneck_slow_release", {release, acquire}},
+    return cause{cause_kind::slow_release, msg<"bottleneck_slow_release">(release, acquire),
                  resource::clients};
   }
   return std::nullopt;
@@ -333,9 +325,7 @@ std::optional<cause> wait_analysis::key_and_pool() const {
       !is_negligible(scale_ * sums_[part::held], sum_ns(r_, series::hold)))
     return std::nullopt;
   const std::uint64_t connections = r_.job.connections.pool_size * r_.job.instances;
-  return cause{cause_kind::hot_key,
-               {"bottleneck_key_and_pool", {fmt::to_string(connections)}},
-               resource::keys};
+  return cause{cause_kind::hot_key, msg<"bottleneck_key_and_pool">(connections), resource::keys};
 }
 
 cause wait_analysis::hot_key() const {
@@ -343,11 +333,11 @@ cause wait_analysis::hot_key() const {
   // Shorter holds cannot help if there are hardly any.
   if (is_negligible(blocked_ns(), wait_ns_))
     return {cause_kind::unknown,
-            {"bottleneck_unheld_keys", {whole_percent(sums_.share(part::free))}}};
+            msg<"bottleneck_unheld_keys">(arg::share(sums_.share(part::free)))};
   if (reaches_tail(r_.totals.counts[counter::refused_deadline], r_.attempts()) &&
       !has_harmful_faults(r_.job) && is_most(sums_[part::free], wait_ns_) &&
       r_.progress.suspects > 0 && !is_most(blocked_ns(), sums_[part::free])) {
-    return {cause_kind::unknown, {"bottleneck_timed_out_on_free_keys", {}}};
+    return {cause_kind::unknown, msg<"bottleneck_timed_out_on_free_keys">()};
   }
   if (auto blamed = long_operation(r_))
     return {cause_kind::hot_key, std::move(*blamed), resource::keys};
@@ -361,15 +351,14 @@ cause wait_analysis::hot_key() const {
                           r_.job.retry.kind == config::retry_policy::shape::fixed &&
                           is_most(r_.job.retry.least.count(), turn_ns);
   if (own_ns < notable_queue_share * turn_ns || is_in_step) {
-    return {
-        cause_kind::hot_key,
-        {"bottleneck_hot_key_calls", {percent_behind_holders(), key.empty() ? "busy keys" : key}},
-        resource::keys};
+    return {cause_kind::hot_key,
+            msg<"bottleneck_hot_key_calls">(arg::share(profile_share_behind_holders()),
+                                            key.empty() ? "busy keys" : key),
+            resource::keys};
   }
-  const std::string held = whole_percent(sums_.share(part::held));
+  const arg::share held(sums_.share(part::held));
   return {cause_kind::hot_key,
-          key.empty() ? message{"bottleneck_hot_keys", {held}}
-                      : message{"bottleneck_hot_key", {held, key}},
+          key.empty() ? msg<"bottleneck_hot_keys">(held) : msg<"bottleneck_hot_key">(held, key),
           resource::keys};
 }
 

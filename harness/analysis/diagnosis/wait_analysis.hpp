@@ -50,8 +50,8 @@ class wait_analysis {
   // Of the attempts, those that met a holder.
   double contended_share() const;
   // Parts of the wait profile, which is the only division of the time that a sentence quotes.
-  std::string percent_behind_holders() const;
-  std::string percent_in_pool() const;
+  double profile_share_behind_holders() const;
+  double profile_share_in_pool() const;
   // Empty unless most of the time behind holders was for one key.
   std::string hottest_key() const;
 

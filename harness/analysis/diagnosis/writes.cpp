@@ -1,12 +1,11 @@
 #include "harness/analysis/diagnosis/writes.hpp"
 
-#include <fmt/format.h>
-
 #include "harness/analysis/diagnosis/loss_causes.hpp"
-#include "harness/analysis/diagnosis/phrases.hpp"
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
 #include "harness/analysis/sections.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/job/operations.hpp"
 
 namespace lockmark::run {
@@ -46,19 +45,19 @@ struct stock_audit {
 };
 
 message count_losses(const stock_audit& audit) {
-  const std::string lost = fmt::to_string(audit.lost());
-  if (audit.missing > 0) return {"writes_missing", {lost, fmt::to_string(audit.missing)}};
-  if (audit.oversold > 0) return {"writes_oversold", {fmt::to_string(audit.oversold), lost}};
-  if (audit.lost() == 1) return {"writes_lost_one", {}};
-  return {"writes_lost", {lost}};
+  const std::uint64_t lost = audit.lost();
+  if (audit.missing > 0) return msg<"writes_missing">(lost, audit.missing);
+  if (audit.oversold > 0) return msg<"writes_oversold">(audit.oversold, lost);
+  if (audit.lost() == 1) return msg<"writes_lost_one">();
+  return msg<"writes_lost">(lost);
 }
 
-message describe_losses(const stock_audit& audit, const std::vector<std::string>& causes) {
+message describe_losses(const stock_audit& audit, const std::vector<loss_cause>& causes) {
   message losses = count_losses(audit);
   const bool is_plain = audit.lost() > 1 && audit.missing + audit.oversold == 0;
-  if (is_plain && causes == std::vector<std::string>{"early_release"})
-    return {"writes_lost_early", losses.values};
-  for (const std::string& cause : causes) losses.values.push_back("loss_" + cause);
+  if (is_plain && causes.size() == 1 && causes.front().name == "early_release")
+    return msg<"writes_lost_early">(audit.lost());
+  for (const loss_cause& cause : causes) losses.add_cause(cause.clause);
   return losses;
 }
 
@@ -91,15 +90,14 @@ void judge_writes(result& r) {
   r.totals.writes.commits += static_cast<std::uint64_t>(static_cast<double>(audit.unreported) /
                                                         config::mean_keys_per_attempt(r.job));
   r.found.lost_updates += r.rows.is_control ? audit.missing : audit.lost();
-  if (audit.unexplained > 0)
-    r.shortfalls.push_back({"writes_unexplained", {fmt::to_string(audit.unexplained)}});
+  if (audit.unexplained > 0) r.shortfalls.push_back(msg<"writes_unexplained">(audit.unexplained));
 }
 
 std::optional<message> why_writes_untested(const result& r) {
   if (!r.job.writes()) return std::nullopt;
-  if (!r.rows.counted) return message{"untested_uncounted", {}};
-  if (r.rows.counted->commits == 0) return message{"untested_no_commit", {}};
-  if (r.rows.is_control) return message{"untested_control", {}};
+  if (!r.rows.counted) return msg<"untested_uncounted">();
+  if (r.rows.counted->commits == 0) return msg<"untested_no_commit">();
+  if (r.rows.is_control) return msg<"untested_control">();
   return std::nullopt;
 }
 
@@ -113,7 +111,7 @@ std::optional<cause> find_sell_out(const result& r) {
   if (r.job.burst > 0 ||
       is_most(r.attempts() - r.totals.writes.endings[write_ending::sold_out], r.attempts()))
     return std::nullopt;
-  return cause{cause_kind::none, {"bottleneck_sold_out", {}}, resource::keys};
+  return cause{cause_kind::none, msg<"bottleneck_sold_out">(), resource::keys};
 }
 
 std::optional<cause> find_hot_row(const result& r) {
@@ -127,8 +125,7 @@ std::optional<cause> find_hot_row(const result& r) {
   const double queue =
       busiest_key_share(r, std::max(queued_ns(series::service), queued_ns(series::release)));
   if (queue <= 1 || r.job.has_private_keys()) return std::nullopt;
-  return cause{
-      cause_kind::hot_key, {"bottleneck_hot_row", {fmt::format("{:.1f}", queue)}}, resource::keys};
+  return cause{cause_kind::hot_key, msg<"bottleneck_hot_row">(arg::number(queue)), resource::keys};
 }
 
 std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
@@ -141,15 +138,12 @@ std::optional<cause> find_slow_writes(const result& r, double busy_ns) {
   const auto ns = static_cast<double>(w.calls->sum_ns());
   const auto pool_ns = static_cast<double>(w.pool_wait_ns);
   if (ns < notable_queue_share * busy_ns) return std::nullopt;
-  const auto share = [busy_ns](double part) {
-    return whole_percent(std::min(1.0, part / busy_ns));
-  };
+  const auto share = [busy_ns](double part) { return arg::share(std::min(1.0, part / busy_ns)); };
   if (is_most(pool_ns, ns))
-    return cause{cause_kind::pool, {"bottleneck_write_pool", {share(pool_ns)}}, resource::pool, ns};
-  return cause{cause_kind::server,
-               {"bottleneck_write", {share(ns), rough_time(w.calls->mean_ns())}},
-               resource::server,
-               ns};
+    return cause{cause_kind::pool, msg<"bottleneck_write_pool">(share(pool_ns)), resource::pool,
+                 ns};
+  return cause{cause_kind::server, msg<"bottleneck_write">(share(ns), arg::ns(w.calls->mean_ns())),
+               resource::server, ns};
 }
 
 stored::writes_section writes_section(const result& r) {
@@ -184,7 +178,7 @@ stored::writes_section writes_section(const result& r) {
     if (r.rows.counted->commits > 0 && audit.lost() == 0) s.protection = protection_of(r);
   }
   if (audit.lost() > 0) s.message = describe_losses(audit, causes);
-  s.causes = causes;
+  s.causes = distinct(causes, &loss_cause::name);
   s.conflicts = counted_texts(w.conflicts);
   s.server = r.rows.server;
   return s;

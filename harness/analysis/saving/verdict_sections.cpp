@@ -12,6 +12,7 @@
 #include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/analysis/sections.hpp"
 #include "harness/api/external_session.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -118,13 +119,6 @@ stored::verdict_section::exposure_section exposure_section(const result& r) {
   return s;
 }
 
-std::string share_in_percent(double share) {
-  // A share below 1 is never shown as 100 %.
-  const double percent = share < 1 ? std::min(100 * share, 99.9) : 100;
-  const int decimals = percent > 0 ? 2 - static_cast<int>(std::floor(std::log10(percent))) : 0;
-  return fmt::format("{:.{}f} %", percent, decimals);
-}
-
 stored::verdict_section::checked_section checked_section(const result& r) {
   const coverage& c = r.found.coverage;
   const auto seconds = [&r](std::int64_t at_ns) { return window_time_ns(r, at_ns) / 1e9; };
@@ -136,9 +130,9 @@ stored::verdict_section::checked_section checked_section(const result& r) {
   s.sampled_from_s = c.narrowed_ns.transform(seconds);
   s.stopped_at_s = c.stopped_ns.transform(seconds);
   if (s.all) return s;
-  const std::string grants = share_in_percent(s.grant_share);
-  s.message = c.stopped_ns ? message{"checked_until", {grants}}
-                           : message{"checked_keys", {share_in_percent(s.key_share), grants}};
+  const arg::share grants(s.grant_share);
+  s.message = c.stopped_ns ? msg<"checked_until">(grants)
+                           : msg<"checked_keys">(arg::share(s.key_share), grants);
   return s;
 }
 

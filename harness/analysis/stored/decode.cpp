@@ -107,7 +107,7 @@ void read_value(const json& from, const place& at, time_value& to) {
 void read_value(const json& from, const place& at, message& to) {
   saved_message saved;
   read_value(from, at, saved);
-  to = {std::move(saved.id), std::move(saved.values)};
+  to = restored_message(saved.id, saved.values);
 }
 
 void read_value(const json& from, const place& /*at*/, json& to) {
@@ -137,7 +137,7 @@ json encode(const time_value& value, const field_format& /*format*/) {
 }
 
 json encode(const message& value, const field_format& /*format*/) {
-  return encode(saved_message{value.id, value.values});
+  return encode(saved_message{value.id, stored_values(value)});
 }
 
 bool is_saved(std::string_view name, const field_format& format) {

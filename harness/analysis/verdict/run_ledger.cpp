@@ -1,12 +1,12 @@
 #include "harness/analysis/verdict/run_ledger.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 #include <optional>
 
 #include "harness/analysis/verdict/saved.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 
 namespace lockmark::verdicts {
 namespace {
@@ -23,12 +23,10 @@ constexpr double least_named_stall_s = 1;
 // The cause of an obligation that errors have refuted although the run had faults.
 constexpr const char* unexcused_errors = "errors";
 
-// Two digits, which neither round up to least_usual_success nor down to zero.
-std::string success_percent(double share) {
-  const double percent = 100 * share;
-  return fmt::format(
-      "{:.2g}",
-      percent < 10 ? percent : std::min(std::round(percent), (100 * least_usual_success) - 1));
+// Printed with two digits, it neither rounds up to least_usual_success nor down to zero.
+arg::share success_percent(double share) {
+  const double rounded = std::min(std::round(100 * share), (100 * least_usual_success) - 1);
+  return arg::share(100 * share < 10 ? share : rounded / 100);
 }
 
 // Reads the evidence of a run. The checks that did not exist in an older format are no obligations
@@ -87,7 +85,7 @@ class run_evidence {
   void read_target() {
     const std::optional<message> split = reason(finding_type::split_results);
     if (r_.cluster && !r_.cluster->unproven.empty() && !split) {
-      found_.leave_open(kind::one_target, {"verdict_unproven_target", {r_.cluster->unproven}});
+      found_.leave_open(kind::one_target, msg<"verdict_unproven_target">(r_.cluster->unproven));
     } else if (split || r_.cluster) {
       check(kind::one_target, split);
     }
@@ -141,8 +139,8 @@ class run_evidence {
   }
 
   message gap_message() const {
-    return {stopped_granting() ? "verdict_stopped_granting" : "verdict_gap",
-            {fmt::format("{:.1f}", gap_s())}};
+    return (stopped_granting() ? msg<"verdict_stopped_granting">
+                               : msg<"verdict_gap">)(arg::seconds(gap_s()));
   }
 
   bool never_recovered() const {
@@ -162,9 +160,9 @@ class run_evidence {
     } else if (progress.state == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && never_recovered()) {
-      found_.leave_open(kind::progress, {"verdict_no_recovery", {}});
+      found_.leave_open(kind::progress, msg<"verdict_no_recovery">());
     } else if (is_complete() && r_.counts.granted == 0) {
-      found_.leave_open(kind::progress, {"verdict_no_grant", {}});
+      found_.leave_open(kind::progress, msg<"verdict_no_grant">());
     } else if (!progress.unserved.empty()) {
       found_.leave_open(kind::progress, progress.unserved[0].message, progress.unserved[0].kind);
     } else if (has_long_gap() && has_failures() && r_.faults.empty()) {
@@ -229,13 +227,14 @@ class run_evidence {
     }
     const std::string source = noise_source();
     if (of == kind::full_speed && longest_stall_s() >= least_named_stall_s)
-      return {"verdict_stalled", {fmt::format("{:.1f}", longest_stall_s())}};
+      return msg<"verdict_stalled">(arg::seconds(longest_stall_s()));
     if (const auto starved = reason(finding_type::starved)) {
-      return source.empty() ? *starved : message{"verdict_starved", starved->values};
+      return source.empty() ? *starved : msg<"verdict_starved">.restating(*starved);
     }
     if (of == kind::valid_timings) return first_reason();
-    if (!source.empty()) return {source == "host" ? "verdict_busy_host" : "verdict_own_limit", {}};
-    return {verdict_.valid == true ? "verdict_bound" : "verdict_noisy", {}};
+    if (!source.empty())
+      return source == "host" ? msg<"verdict_busy_host">() : msg<"verdict_own_limit">();
+    return verdict_.valid == true ? msg<"verdict_bound">() : msg<"verdict_noisy">();
   }
 
   // Whether a fault may have caused a gap that began at this time. A delay only slows grants down.
@@ -263,12 +262,11 @@ class run_evidence {
   void read_grants() {
     if (r_.standby) return;  // its only grant may precede the measurement
     if (r_.counts.granted == 0 && !has_harmful_faults()) {
-      found_.leave_open(kind::valid_timings, {"verdict_no_grant", {}});
+      found_.leave_open(kind::valid_timings, msg<"verdict_no_grant">());
     } else if (stopped_granting()) {
       found_.leave_open(kind::load_delivered, gap_message());
     } else if (const auto ns = verdict_.progress.stopped_ns; ns > 0 && has_failures()) {
-      const std::string length = fmt::format("{:.1f}", static_cast<double>(ns) / 1e9);
-      found_.leave_open(kind::load_delivered, {"verdict_stopped_granting", {length}});
+      found_.leave_open(kind::load_delivered, msg<"verdict_stopped_granting">(arg::ns(ns)));
     }
   }
 
@@ -277,11 +275,11 @@ class run_evidence {
     if (!errors.total) return;
     if (!errors.unexpected) return found_.prove(kind::no_errors, attempts_);
     if (const auto& own = verdict_.unexcused) {
-      return found_.refute(kind::no_errors, {"verdict_unexcused_errors",
-                                             {std::to_string(own->errors), own->top_error}});
+      return found_.refute(kind::no_errors,
+                           msg<"verdict_unexcused_errors">(own->errors, own->top_error));
     }
     const std::string top_error = errors.texts.empty() ? "" : errors.texts.front().text;
-    found_.refute(kind::no_errors, {"verdict_errors", {std::to_string(*errors.total), top_error}});
+    found_.refute(kind::no_errors, msg<"verdict_errors">(*errors.total, top_error));
   }
 
   // The run recorded causes of losses, but not yet what had protected its rows.
@@ -299,24 +297,24 @@ class run_evidence {
     if (const auto lost = lost_locks(); lost && (verdict_.unexcused || !may_lose_locks))
       found_.refute(kind::advisory, *lost);
     if (r_.late_grants.timeout_ignored) {
-      found_.refute(kind::advisory, {"verdict_timeout_ignored",
-                                     {std::to_string(r_.late_grants.count.value_or(0))}});
+      found_.refute(kind::advisory,
+                    msg<"verdict_timeout_ignored">(r_.late_grants.count.value_or(0)));
     }
     if (const std::uint64_t late = r_.writes.overwritten_in_doubt; late > 0)
-      found_.refute(kind::advisory, {"verdict_late_commits", {std::to_string(late)}});
+      found_.refute(kind::advisory, msg<"verdict_late_commits">(late));
     if (r_.writes.control && r_.writes.lost_updates == 0) {
-      found_.refute(kind::advisory,
-                    r_.writes.protection.value_or(message{"verdict_blind_control", {}}));
+      found_.refute(kind::advisory, r_.writes.protection.value_or(msg<"verdict_blind_control">()));
     } else if (is_unexplained_early_release()) {
-      found_.refute(kind::advisory, {"verdict_blind_early_release", {}});
+      found_.refute(kind::advisory, msg<"verdict_blind_early_release">());
     }
-    if (r_.deadlocks) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
+    if (r_.deadlocks) found_.refute(kind::advisory, msg<"verdict_deadlocks">());
     if (verdict_.starved_role) found_.refute(kind::advisory, *verdict_.starved_role);
     if (r_.standby) return;
     if (has_harmful_faults()) {
       const double success = verdict_.unexcused ? verdict_.unexcused->success_rate.value_or(1) : 1;
       if (success >= least_usual_success) return;
-      return found_.refute(kind::advisory, {"verdict_few_undisturbed", {success_percent(success)}});
+      return found_.refute(kind::advisory,
+                           msg<"verdict_few_undisturbed">(success_percent(success)));
     }
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
     for (const auto& operation : r_.operations) read_operation(operation);
@@ -328,39 +326,36 @@ class run_evidence {
   // A rare operation can fail every time and barely lower the total.
   void read_operation(const stored::operation& o) {
     if (!o.success_rate) {
-      found_.leave_open(kind::advisory, {"verdict_absent_operation", {o.name}});
+      found_.leave_open(kind::advisory, msg<"verdict_absent_operation">(o.name));
     } else if (*o.success_rate < least_usual_success) {
       found_.refute(kind::advisory,
-                    {"verdict_few_of_operation", {o.name, success_percent(*o.success_rate)}});
+                    msg<"verdict_few_of_operation">(o.name, success_percent(*o.success_rate)));
     }
   }
 
   std::optional<message> lost_locks() const {
-    const auto share = [](const char* id, std::uint64_t part, std::uint64_t all) {
-      return message{id, {std::to_string(part), std::to_string(all)}};
-    };
     const auto& own = verdict_.unexcused;
     if (const auto lost = own ? own->release_not_owner : r_.counts.release_not_owner; lost > 0)
-      return share("verdict_lost_locks", lost, r_.counts.granted);
+      return msg<"verdict_lost_locks">(lost, r_.counts.granted);
     if (const auto lost = own ? own->renewals_lost : r_.counts.renewals_lost; lost > 0)
-      return share("verdict_lost_renewals", lost, lost + r_.counts.renewals);
+      return msg<"verdict_lost_renewals">(lost, lost + r_.counts.renewals);
     return std::nullopt;
   }
 
   std::optional<message> unserved_clients() const {
     if (const std::optional<double> share = share_granted_as_queue_grew(r_))
-      return message{"verdict_queue_grew", {success_percent(*share)}};
+      return msg<"verdict_queue_grew">(success_percent(*share));
     if (const double success = r_.success_rate.value_or(1); success < least_usual_success) {
-      const std::string percent = success_percent(success);
+      const arg::share percent = success_percent(success);
       if (verdict_.saturated && !r_.run.is_closed_loop()) {
-        return message{r_.has_writes() ? "verdict_overloaded_writes" : "verdict_overloaded",
-                       {percent}};
+        return (r_.has_writes() ? msg<"verdict_overloaded_writes">
+                                : msg<"verdict_overloaded">)(percent);
       }
-      return message{r_.has_writes() ? "verdict_few_committed" : "verdict_few_granted", {percent}};
+      return (r_.has_writes() ? msg<"verdict_few_committed"> : msg<"verdict_few_granted">)(percent);
     }
-    if (verdict_.saturated) return message{"verdict_saturated", {}};
-    if (r_.writes.fell_behind) return message{"verdict_commits_behind", {}};
-    if (has_shut_out_client(r_)) return message{"verdict_shut_out", {}};
+    if (verdict_.saturated) return msg<"verdict_saturated">();
+    if (r_.writes.fell_behind) return msg<"verdict_commits_behind">();
+    if (has_shut_out_client(r_)) return msg<"verdict_shut_out">();
     return std::nullopt;
   }
 
@@ -377,8 +372,8 @@ class run_evidence {
     if (r_.safety.lost_updates > 0 && r_.writes.message)
       return found_.refute(kind::exclusion, *r_.writes.message);
     if (const std::uint64_t violations = r_.violations(); violations > 0) {
-      const char* const id = violations == 1 ? "verdict_violation" : "verdict_violations";
-      return found_.refute(kind::exclusion, {id, {std::to_string(violations)}});
+      const auto finding = violations == 1 ? msg<"verdict_violation"> : msg<"verdict_violations">;
+      return found_.refute(kind::exclusion, finding(violations));
     }
     if (verdict_.untested) {
       const message& why = *verdict_.untested;
@@ -389,7 +384,7 @@ class run_evidence {
     }
     const std::uint64_t chances = verdict_.exposure.chances;
     chances > 0 ? found_.prove(kind::exclusion, chances)
-                : found_.leave_open(kind::exclusion, {"untested_no_meeting", {}});
+                : found_.leave_open(kind::exclusion, msg<"untested_no_meeting">());
   }
 
   const stored::run_record& r_;

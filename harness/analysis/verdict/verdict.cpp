@@ -4,12 +4,14 @@
 #include <array>
 #include <tuple>
 
+#include "harness/base/messages/catalog_verdict.hpp"
+
 namespace lockmark::verdicts {
 namespace {
 
 struct consequence {
   grade allows;
-  const char* word;  // the id of a message
+  pattern<> word;
   const char* type;
 };
 
@@ -19,26 +21,26 @@ struct kind_rule {
   consequence if_refuted;
 };
 
-constexpr consequence reservation{grade::qualified, "word_qualified", "reservation"};
-constexpr consequence not_tested{grade::qualified, "word_qualified", "untested"};
-constexpr consequence unfinished{grade::undecided, "word_undecided", "incomplete"};
-constexpr consequence inconclusive{grade::undecided, "word_inconclusive", "inconclusive"};
-constexpr consequence invalid_run{grade::undecided, "word_invalid", "invalid"};
+constexpr consequence reservation{grade::qualified, msg<"word_qualified">, "reservation"};
+constexpr consequence not_tested{grade::qualified, msg<"word_qualified">, "untested"};
+constexpr consequence unfinished{grade::undecided, msg<"word_undecided">, "incomplete"};
+constexpr consequence inconclusive{grade::undecided, msg<"word_inconclusive">, "inconclusive"};
+constexpr consequence invalid_run{grade::undecided, msg<"word_invalid">, "invalid"};
 
 // In the order of `kind`.
 constexpr std::array<kind_rule, kind_count> kind_rules{{
-    {"exclusion", not_tested, {grade::fail, "word_not_held", "violation"}},
-    {"progress", reservation, {grade::fail, "word_stuck", "stuck"}},
-    {"completed", unfinished, {grade::error, "word_error", "failed"}},
+    {"exclusion", not_tested, {grade::fail, msg<"word_not_held">, "violation"}},
+    {"progress", reservation, {grade::fail, msg<"word_stuck">, "stuck"}},
+    {"completed", unfinished, {grade::error, msg<"word_error">, "failed"}},
     {"limit",
-     {grade::undecided, "word_undecided", "undecided"},
-     {grade::fail, "word_failed", "threshold"}},
-    {"no_regression", inconclusive, {grade::fail, "word_regression", "regression"}},
+     {grade::undecided, msg<"word_undecided">, "undecided"},
+     {grade::fail, msg<"word_failed">, "threshold"}},
+    {"no_regression", inconclusive, {grade::fail, msg<"word_regression">, "regression"}},
     {"conformance",
-     {grade::undecided, "word_inconclusive", "INCONCLUSIVE"},
-     {grade::fail, "word_failed", "FAIL"}},
-    {"required_rate", inconclusive, {grade::fail, "word_failed", "capacity"}},
-    {"some_rate", inconclusive, {grade::error, "word_error", "no_rate"}},
+     {grade::undecided, msg<"word_inconclusive">, "INCONCLUSIVE"},
+     {grade::fail, msg<"word_failed">, "FAIL"}},
+    {"required_rate", inconclusive, {grade::fail, msg<"word_failed">, "capacity"}},
+    {"some_rate", inconclusive, {grade::error, msg<"word_error">, "no_rate"}},
     {"one_target", reservation, invalid_run},
     {"same_code", unfinished, invalid_run},
     {"load_delivered", unfinished, invalid_run},
@@ -98,13 +100,13 @@ grade grade_of(const obligation& o) {
 
 std::string sentence_of(const obligation& o, language in) {
   std::string text = text_of(o.why, in);
-  if (has_no_reason(o)) text = text_of({"verdict_not_shown", {std::string(name_of(o.of))}}, in);
-  if (is_untested(o.why.type())) text = text_of({"verdict_exclusion_was", {text}}, in);
+  if (has_no_reason(o)) text = text_of(msg<"verdict_not_shown">(name_of(o.of)), in);
+  if (is_untested(o.why.type())) text = text_of(msg<"verdict_exclusion_was">(text), in);
   // The text about a limit may quote it, with or without its option.
   const bool is_limit = o.subject.starts_with("--");
   const std::string quoted = is_limit ? o.subject.substr(o.subject.find(' ') + 1) : o.subject;
   const bool needs_subject = text.find(quoted) == std::string::npos;
-  return needs_subject ? text_of({"closing_in", {o.subject, text}}, in) : text;
+  return needs_subject ? text_of(msg<"closing_in">(o.subject, text), in) : text;
 }
 
 int verdict::exit_status() const {
@@ -113,7 +115,7 @@ int verdict::exit_status() const {
 }
 
 std::string verdict::word(language in) const {
-  return text_of({findings_.empty() ? "word_pass" : consequence_of(findings_[0]).word, {}}, in);
+  return text_of((findings_.empty() ? msg<"word_pass"> : consequence_of(findings_[0]).word)(), in);
 }
 
 std::string verdict::type() const {
@@ -127,20 +129,20 @@ std::string verdict::reason(language in) const {
 
 std::string verdict::explanation(language in) const {
   const auto others = std::ranges::count(findings_, grade_, grade_of) - 1;
-  std::string text = others <= 0
-                         ? reason(in)
-                         : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
+  std::string text =
+      others <= 0 ? reason(in) : text_of(msg<"verdict_more">(reason(in), others), in);
   // A pass starts with what passed.
   if (grade_ != grade::qualified || !has_held(obligations_)) return text;
-  return text_of({findings_[0].subject.empty() ? "verdict_held_but" : "verdict_held_and", {text}},
-                 in);
+  return text_of(
+      (findings_[0].subject.empty() ? msg<"verdict_held_but"> : msg<"verdict_held_and">)(text), in);
 }
 
 std::string verdict::headline(language in) const {
   if (findings_.empty()) return word(in);
   const std::string text = explanation(in);
-  const bool has_word = text.find(text_of({"closing_in", {word(in), ""}}, in)) != std::string::npos;
-  return has_word ? text : text_of({"closing_in", {word(in), text}}, in);
+  const bool has_word =
+      text.find(text_of(msg<"closing_in">(word(in), ""), in)) != std::string::npos;
+  return has_word ? text : text_of(msg<"closing_in">(word(in), text), in);
 }
 
 std::optional<obligation> verdict::main_fact() const {
@@ -158,11 +160,10 @@ std::string verdict::answer(language in) const {
   const std::optional<obligation> fact = main_fact();
   if (!fact) return headline(in);
   std::string text = sentence_of(*fact, in);
-  if (fact->is_note()) return text_of({"verdict_fact_first", {text, headline(in)}}, in);
-  if (findings_.size() > 1)
-    text = text_of({"verdict_more", {text, std::to_string(findings_.size() - 1)}}, in);
-  if (has_held(obligations_)) text = text_of({"verdict_fact_held", {text}}, in);
-  return text_of({"verdict_fact_first", {text, word(in)}}, in);
+  if (fact->is_note()) return text_of(msg<"verdict_fact_first">(text, headline(in)), in);
+  if (findings_.size() > 1) text = text_of(msg<"verdict_more">(text, findings_.size() - 1), in);
+  if (has_held(obligations_)) text = text_of(msg<"verdict_fact_held">(text), in);
+  return text_of(msg<"verdict_fact_first">(text, word(in)), in);
 }
 
 verdict conclude(ledger obligations) {

@@ -6,6 +6,7 @@
 
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/analysis/verdict/saved.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 
 namespace lockmark::verdicts {
 namespace {
@@ -19,7 +20,7 @@ ledger completed_ledger() {
 TEST(verdict, the_headline_of_a_reservation_begins_with_what_passed) {
   ledger found;
   found.prove(kind::completed, 1);
-  found.refute(kind::advisory, {"verdict_few_granted", {"0.3"}});
+  found.refute(kind::advisory, restored_message("verdict_few_granted", {"0.3"}));
   ledger held = found;
   held.prove(kind::exclusion, 100);
   EXPECT_EQ(conclude(held).headline(),
@@ -32,7 +33,7 @@ TEST(verdict, the_answer_begins_with_the_main_fact) {
   held.prove(kind::exclusion, 100);
   EXPECT_EQ(conclude(held).answer(), "PASS");
   ledger overloaded = held;
-  overloaded.refute(kind::advisory, {"verdict_overloaded", {"51"}});
+  overloaded.refute(kind::advisory, restored_message("verdict_overloaded", {"51"}));
   EXPECT_EQ(conclude(overloaded).answer(),
             "overloaded: only 51 % of the attempts were granted; exclusion held (PASS with "
             "reservations)");
@@ -44,7 +45,7 @@ TEST(verdict, the_answer_begins_with_the_main_fact) {
 
 TEST(verdict, the_answer_says_that_nothing_contended_also_on_a_busy_machine) {
   ledger idle = completed_ledger();
-  idle.leave_open(kind::exclusion, {"untested_no_meeting", {}}, no_contention);
+  idle.leave_open(kind::exclusion, msg<"untested_no_meeting">(), no_contention);
   EXPECT_TRUE(conclude(idle).is_green());
   EXPECT_TRUE(conclude(idle).answer().ends_with("nothing contended (PASS)"));
   idle.refute(kind::full_speed, "the machine was busy");
@@ -121,7 +122,7 @@ TEST(ledger, different_code_is_invalid_and_not_an_error) {
 TEST(reservations, about_the_lock_come_before_those_about_the_job) {
   ledger found;
   found.prove(kind::completed, 1);
-  found.leave_open(kind::exclusion, {"untested_one_client", {}});
+  found.leave_open(kind::exclusion, msg<"untested_one_client">());
   found.leave_open(kind::progress, "a long gap");
   EXPECT_EQ(conclude(found).reason(), "a long gap");
 }

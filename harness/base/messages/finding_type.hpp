@@ -1,5 +1,5 @@
-// What a message reports. Code decides by this type, never by a message's id or text. The table in
-// messages.cpp gives each released id its type.
+// What a message reports. Code decides by this type, never by a message's id or text. The catalog
+// gives each released id its type.
 #pragma once
 
 #include <cstdint>

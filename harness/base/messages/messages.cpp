@@ -1,1348 +1,162 @@
 #include "harness/base/messages/messages.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <array>
-#include <string_view>
+#include <charconv>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_report.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
+#include "harness/base/numerals.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark {
 namespace {
 
-// "{}" is a gap for a value.
-struct sentence {
-  std::string_view id, english, chinese;
-  finding_type type = finding_type::other;
-};
+// Null for a plain sentence, and for the id of a newer version.
+const catalog_entry* entry_of(std::string_view id) {
+  const std::span<const catalog_entry> all = message_catalog();
+  const auto found = std::ranges::lower_bound(all, id, {}, &catalog_entry::id);
+  return found == all.end() || found->id != id ? nullptr : &*found;
+}
 
-// clang-format off
-constexpr auto sentences = std::to_array<sentence>({
-    sentence{"incomplete", "incomplete", "未完成"},
-    sentence{"incomplete_because", "incomplete: {}", "未完成：{}", finding_type::ended_early},
-    sentence{"bottleneck_hot_key",
-             "a hot key: {} % of the wait was behind holders, mostly of {}. Split that key or "
-             "hold it for less time",
-             "热点键：{} % 的等待时间在等待持有者，主要是 {}。请拆分该键或缩短持有时间",
-             finding_type::key_queue},
-    sentence{"bottleneck_hot_keys",
-             "hot keys: {} % of the wait was behind holders. Use more keys or hold them for less "
-             "time",
-             "热点键：{} % 的等待时间在等待持有者。请增加键的数量或缩短持有时间",
-             finding_type::key_queue},
-    sentence{"bottleneck_full_keys",
-             "hot keys: they were held {} % of the time, so more clients would only wait. Hold "
-             "them for less time, or use more keys and more clients",
-             "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请缩短持有时间，"
-             "或同时增加键和客户端"},
-    sentence{"bottleneck_slow_on_hot_key",
-             "slow calls on a hot key: {} % of the wait was behind holders and their releases. "
-             "Even without other load, an acquire takes {} and a release {}",
-             "热点键上的调用缓慢：{} % 的等待时间在等待持有者及其释放。即使没有其他负载，"
-             "加锁也需要 {}，释放需要 {}"},
-    sentence{"bottleneck_slow_acquire",
-             "slow calls: every acquire is slow. Even without other load it takes {}, and a "
-             "release takes {}",
-             "调用缓慢：每次加锁都很慢。即使没有其他负载也需要 {}，释放需要 {}"},
-    sentence{"bottleneck_slow_release",
-             "a slow release: it takes {}, even without other load, and an acquire takes {}",
-             "释放缓慢：即使没有其他负载也需要 {}，而加锁需要 {}"},
-    sentence{"bottleneck_late_wake",
-             "late hand-offs: after a release, nobody gets the key for {} on average, although "
-             "clients wait for it",
-             "交接过晚：释放之后，虽有客户端等待，平均 {} 内无人获得该键"},
-    sentence{"bottleneck_late_retry",
-             "waiters retry late: after a release, the key stays free for {} on average. Shorten "
-             "the job's retry delay",
-             "等待者重试过晚：释放之后，键平均空闲 {}。请缩短任务的重试间隔（retry）",
-             finding_type::late_retry},
-    sentence{"bottleneck_hidden_pool",
-             "a hidden pool or a shared local lock in the client: waits for free keys end when the "
-             "same process releases another key. Enlarge that pool, or use more instances",
-             "客户端内有隐藏的池或共享的本地锁：对空闲键的等待在同一进程释放另一个键时结束。"
-             "请扩大该池，或使用更多实例"},
-    sentence{"bottleneck_deadlocks", "deadlocks: the server reported {} during the run",
-             "死锁：服务器在运行期间报告了 {} 次"},
-    sentence{"bottleneck_deadlocked", "deadlocks: the run had {}",
-             "死锁：客户端相互阻塞了 {} 次"},
-    sentence{"bottleneck_gap_locks",
-             "probably deadlocks: {} % of the attempts timed out while inserting rows that nobody "
-             "held. Use options.isolation: read_committed, or create the rows first",
-             "可能是死锁：{} % 的尝试在插入无人持有的行时超时。请使用 options.isolation: "
-             "read_committed，或预先创建这些行"},
-    sentence{"bottleneck_unindexed",
-             "a table scan: without an index, each client locks every row. Use "
-             "options.indexed: true",
-             "全表扫描：没有索引时，每个客户端都会锁住所有行。请使用 options.indexed: true"},
-    sentence{"bottleneck_gave_up",
-             "hot keys: {} % of the attempts gave up before their timeout because a key was taken. "
-             "Let the lock wait for its keys, or use more keys",
-             "热点键：{} % 的尝试因某个键被占用而在超时前放弃。请让锁等待这些键，或增加键的数量"},
-    sentence{"bottleneck_timed_out_on_free_keys",
-             "unknown: attempts timed out although their keys mostly had no holder",
-             "未知：尽管键大多无人持有，尝试仍然超时"},
-    sentence{"bottleneck_second_connection",
-             "the connection pool: holders spent {} % of their time waiting for a second "
-             "connection, because other clients were using all {}. Take it from another pool "
-             "(work: other_pool)",
-             "连接池：持有者有 {} % 的时间在等待第二个连接，因为全部 {} 个连接都被其他客户端占用。"
-             "请从另一个连接池获取（work: other_pool）"},
-    sentence{"bottleneck_long_operation",
-             "long holds: {} makes {} % of the attempts but causes {} % of the waiting behind "
-             "holders. Shorten its holds, or give it its own keys",
-             "长时间持有：{} 只占尝试的 {} %，却造成了 {} % 的排队等待。"
-             "请缩短其持有时间，或让它使用独立的键"},
-    sentence{"bottleneck_logged",
-             "errors inside the client: {} % of the attempts failed, and its log names a cause",
-             "客户端内部错误：{} % 的尝试失败，其日志给出了原因"},
-    sentence{"bottleneck_hang", "a hang: the client's calls do not return",
-             "挂起：客户端的调用没有返回"},
-    sentence{"hang_server_replies", "the server still replies; {}", "服务器仍在回复；{}"},
-    sentence{"hang_server_silent", "the server does not reply to lockmark either; {}",
-             "服务器也没有回复 lockmark；{}"},
-    sentence{"hang_server_unknown", "lockmark cannot ask this server whether it replies; {}",
-             "lockmark 无法确认该服务器是否仍在回复；{}"},
-    sentence{"bottleneck_server_cpu", "the server's CPU, which was {} % busy",
-             "服务器 CPU，使用率为 {} %"},
-    sentence{"bottleneck_other_client",
-             "the server stalled: {} from another client took {} each time, and {} % of all the "
-             "time. Move that work to another server",
-             "服务器停顿：其他客户端的 {} 每次耗时 {}，共占 {} % 的时间。请将其移"
-             "到其他服务器"},
-    sentence{"bottleneck_server_stall",
-             "the server stalled: {} took {} each time, and {} % of all the time",
-             "服务器停顿：{} 每次耗时 {}，共占 {} % 的时间"},
-    sentence{"bottleneck_server_step",
-             "the server: {} takes about {} of each call's {}",
-             "服务器：{} 耗时约 {}，而每次调用共 {}"},
-    sentence{"bottleneck_server_steps",
-             "the server: {} takes about {}, and a call of {} waits for it several times",
-             "服务器：{} 耗时约 {}，而一次 {} 的调用要多次等待它"},
-    sentence{"bottleneck_some_client",
-             "the server stalled: {} from another client or from the lock's library took {} "
-             "each time, and {} % of all the time",
-             "服务器停顿：其他客户端或锁库的 {} 每次耗时 {}，共占 {} % 的时间"},
-    sentence{"bottleneck_server_wait",
-             "the server: {} took about {} % of the time in calls",
-             "服务器：{} 约占调用时间的 {} %"},
-    sentence{"bottleneck_server_blocked",
-             "the server: {} from another client blocked the calls for about {} % of their time",
-             "服务器：其他客户端的 {} 使调用阻塞了约 {} % 的时间"},
-    sentence{"bottleneck_server_shared",
-             "other clients: the server was {} % busy, and ran {} times as many commands as "
-             "this run sent. Move that work to another server",
-             "其他客户端：服务器繁忙度为 {} %，执行的命令数是本次运行所发的 {} 倍。请"
-             "将其移到其他服务器"},
-    sentence{"bottleneck_both_cpus",
-             "the CPUs of lockmark and the server, which wait for each other and were {} % and "
-             "{} % busy",
-             "lockmark 与服务器的 CPU：二者互相等待，繁忙度分别为 {} % 和 "
-             "{} %"},
-    sentence{"bottleneck_machine_cpu",
-             "this machine's CPU: the clients and any local servers used {} of its {} cores",
-             "本机 CPU：客户端和本地服务器使用了 {} 个核（共 {} 个）"},
-    sentence{"bottleneck_host_stalls",
-             "this machine: it stalled the load generator. Measure on a quieter one",
-             "本机：压测程序被停顿。请在更空闲的机器上测量"},
-    sentence{"bottleneck_refusals",
-             "refusals: {} % of the tries were refused although no client of this run held their "
-             "key. The server gave no reason",
-             "拒绝：{} % 的尝试被拒绝，但本次运行中没有客户端持有其键。服务器未说明原因"},
-    sentence{"bottleneck_stalled_calls",
-             "unknown: a call usually takes {}, but sometimes up to {}. The client, the network "
-             "or the server pauses, and the statistics that lockmark could read show no cause",
-             "未知：调用通常耗时 {}，但有时长达 {}。客户端、网络或服务器出现停顿，而 l"
-             "ockmark 能读取的统计信息未显示原因"},
-    sentence{"bottleneck_thinking",
-             "none: nothing is saturated, and the clients think for {} % of their time",
-             "无：没有资源饱和，客户端 {} % 的时间在思考"},
-    sentence{"bottleneck_burst",
-             "a hot key: {} holds of {} do not fit into a wait of {}. Use more keys, shorter "
-             "holds or a longer wait",
-             "热点键：{} 次、每次 {} 的持有无法在 {} 的等待内完成。请使用更多键、缩"
-             "短持有或延长等待"},
-    sentence{"tail_behind_holders",
-             "the slowest attempts waited for other holders of their key",
-             "最慢的请求在等待其键的其他持有者"},
-    sentence{"cost_polling",
-             "polling: waiters sent {} commands per grant, or {}/s. A longer retry delay needs "
-             "fewer",
-             "轮询：每次授予对应等待者发送的 {} 条命令，即 {}/s。延长重试间隔可以减少"
-             "命令"},
-    sentence{"cost_commands",
-             "the server received {} commands per grant, or {}/s",
-             "服务器对每次授予收到 {} 条命令，即 {}/s"},
-    sentence{"cost_unseen_sync",
-             "it syncs its log for each change, but does not report how long that takes",
-             "它对每次修改都同步日志，但不报告其耗时"},
-    sentence{"cost_items",
-             "the server gained {} {} per grant, and still had these {} after the load",
-             "每次授予使服务器增加 {} {}，负载结束后仍保留 {} 个"},
-    sentence{"bottleneck_server_disk", "the server's disk, which spent {} % of the time in fsync",
-             "服务器磁盘，有 {} % 的时间用于 fsync"},
-    sentence{"bottleneck_server",
-             "the server or the network: attempts spent {} % of their time waiting for replies, "
-             "and the server does not report its CPU use",
-             "服务器或网络：尝试有 {} % 的时间在等待回复，而服务器未报告其 CPU 使用率"},
-    sentence{"bottleneck_slower_under_load",
-             "unknown: acquiring a free key takes {} under this load and {} alone, but no resource "
-             "that lockmark measures was saturated",
-             "未知：在此负载下获取空闲键需要 {}，单独获取需要 {}，但 lockmark 测量的资源均未饱和"},
-    sentence{"bottleneck_unheld_keys",
-             "unknown: {} % of the wait was for contended keys that nobody held",
-             "未知：{} % 的等待时间在等待无人持有的争用键"},
-    sentence{"bottleneck_clients_slow_down",
-             "too few clients for this rate, but more may not help: an acquire takes {} under this "
-             "load and {} alone",
-             "客户端不足以达到该速率，但增加客户端未必有效：此负载下加锁需要 {}，单独加锁需要 {}"},
-    sentence{"bottleneck_unserved",
-             "unknown: {} of the clients got no lock at all, although keys were rarely contended",
-             "未知：尽管键很少发生争用，仍有 {} 个客户端完全没有获得锁"},
-    sentence{"bottleneck_unknown", "unknown: no resource that lockmark measures was saturated",
-             "未知：lockmark 测量的资源均未饱和"},
-    sentence{"bottleneck_pool",
-             "the connection pool: {} % of the wait was for a connection from a pool of {}. "
-             "Raise the size in connections=pool(SIZE)",
-             "连接池：{} % 的等待时间在等待大小为 {} 的连接池。请增大 connections=pool(SIZE)"},
-    sentence{"bottleneck_clients",
-             "too few clients: nothing was saturated with {}. Raise --clients for more TPS",
-             "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
-    sentence{"bottleneck_overloaded_key",
-             "a hot key: the hottest key needs {}/s, and its holds allow {}/s. Split that key or "
-             "hold it for less time",
-             "热点键：最热的键需要 {}/s，而其持有时间只允许 {}/s。请拆分该键或缩短持有时间"},
-    sentence{"bottleneck_waiters_in_pool",
-             "a hot key: the waiters for {} occupied the pool of {} connections, so attempts on "
-             "free keys queued too. Use more keys or shorter holds",
-             "热点键：等待 {} 的客户端占满了 {} 个连接的连接池，因此空闲键上的尝试也在排队。"
-             "请增加键的数量或缩短持有时间"},
-    sentence{"bottleneck_sleeping_waiters",
-             "waiters retry late: keys were free for {} % of the time in which they were wanted, "
-             "while their waiters slept for {} between tries. Shorten the job's retry delay",
-             "等待者重试过晚：键在被需要的时间里有 {} % 空闲，而等待者在两次尝试之间休眠 {}。"
-             "请缩短作业的重试间隔",
-             finding_type::late_retry},
-    sentence{"bottleneck_clients_rate",
-             "too few clients: {} cannot deliver this rate. Use --clients {}",
-             "客户端过少：{} 个无法达到该速率。请使用 --clients {}"},
-    sentence{"bottleneck_chosen_clients",
-             "too few clients: lockmark chose {}, and {} % of the attempts waited for one. Use "
-             "--clients {}",
-             "客户端过少：lockmark 选择了 {} 个，{} % 的尝试在等待客户端。请使用 --clients {}",
-             finding_type::waited_for_client},
-    sentence{"too_few_clients_for_key",
-             "the load was not delivered: the hottest key needs {}/s and allows {}/s, and the "
-             "clients were too few even for the other keys; --clients {} would serve those",
-             "负载未达到：最热的键需要 {}/s 而只允许 {}/s，且客户端即使对其他键也不够；"
-             "--clients {} 可满足其他键",
-             finding_type::too_few_clients},
-    sentence{"bottleneck_passing_stall",
-             "one passing stall: no lock was granted for {} s, from {} s, and then every attempt "
-             "was served",
-             "一次短暂的停顿：{} s 内未授予任何锁，始于 {} s，之后所有尝试均得到处理"},
-    sentence{"bottleneck_server_outage",
-             "an outage of one server: no lock was granted for {} s, from {} s, and the errors "
-             "({}) name only {}",
-             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，错误（{} 个）只指向 {}"},
-    sentence{"bottleneck_failing_server",
-             "one server, {}: {} of the {} errors name it, such as: {}",
-             "单台服务器 {}：{}/{} 个错误指向它，例如：{}"},
-    sentence{"bottleneck_slow_server",
-             "one server, {}: calls to it took {} on average, and at most {} on the other "
-             "servers",
-             "单台服务器 {}：对它的调用平均耗时 {}，而其他服务器上最多 {}"},
-    sentence{"bottleneck_slow_servers",
-             "some servers, {}: calls to each took at least {} on average, and at most {} on the "
-             "other servers",
-             "部分服务器 {}：对每台的调用平均至少耗时 {}，而其他服务器上最多 {}"},
-    sentence{"bottleneck_paused_server",
-             "one server, {}: it pauses, and a request to it took {}. Requests to the other "
-             "servers took at most {}",
-             "单台服务器 {}：出现停顿，对它的一个请求耗时 {}，而对其他服务器的请求最多 {}"},
-    sentence{"bottleneck_paused_server_outage",
-             "an outage of one server: no lock was granted for {} s, from {} s, and only {} did "
-             "not reply, for {}",
-             "单台服务器故障：{} s 内未授予任何锁，始于 {} s，只有 {} 没有响应，持续 {}"},
-    sentence{"bottleneck_fault_stall",
-             "one passing stall after the injected fault at {} s: no lock was granted for {} s, "
-             "and then every attempt was served",
-             "在 {} s 注入故障后出现一次短暂停顿：{} s 内未授予任何锁，之后所有尝试均获得锁"},
-    sentence{"bottleneck_fault_outage",
-             "an outage after the injected fault at {} s: no lock was granted for {} s",
-             "在 {} s 注入故障后服务中断：{} s 内未授予任何锁"},
-    sentence{"bottleneck_dead_waiters",
-             "a dead process: its waiters kept their places in the queue, and the other clients "
-             "waited behind them from {} s to {} s",
-             "已终止的进程：其等待者仍占着队列中的位置，其他客户端从 {} s 到 {} s 排在其后等待"},
-    sentence{"bottleneck_dead_holders",
-             "a dead process: it kept its lock or its permits, and the other clients waited for "
-             "them from {} s to {} s",
-             "已终止的进程：其锁或许可未被释放，其他客户端从 {} s 到 {} s 一直在等待"},
-    sentence{"bottleneck_stopped",
-             "lockmark itself: it was stopped or got no CPU time for {} s of the {} s measured. "
-             "Run it again",
-             "lockmark 自身：被暂停或未获得 CPU 时间达 {} s（测量共 {} s）。请重新运行",
-             finding_type::freeze},
-    sentence{"unserved_server",
-             "the clients connected to {} got no lock from {} s to {} s, unlike those of the "
-             "other servers",
-             "连接到 {} 的客户端从 {} s 到 {} s 未获得锁，其他服务器的客户端则正常"},
-    sentence{"starved_writers",
-             "writers starved: {} of {} got the lock, and they waited {} at the median, while "
-             "readers waited {}",
-             "写者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而读者只等待 {}"},
-    sentence{"starved_readers",
-             "readers starved: {} of {} got the lock, and they waited {} at the median, while "
-             "writers waited {}",
-             "读者饥饿：{}/{} 次获得锁，等待时间中位数为 {}，而写者只等待 {}"},
-    sentence{"backlog_of_interruption",
-             "a stall or an outage kept {} % of the attempts in the backlog before their timeout "
-             "began",
-             "停顿或服务中断使 {} % 的尝试在超时计时开始前滞留于积压队列",
-             finding_type::waited_for_client},
-    sentence{"chosen_clients",
-             "lockmark chose {} clients, and {} % of the attempts waited for one before their "
-             "timeout began; --clients sets another number",
-             "lockmark 选择了 {} 个客户端，{} % 的尝试在超时计时开始前等待客户端；"
-             "可用 --clients 另行设定",
-             finding_type::waited_for_client},
-    sentence{"bottleneck_clients_and_pool",
-             "too few clients: there were {}, and they kept their pool of {} busy. Raise both "
-             "--clients and the size in connections=pool(SIZE)",
-             "客户端过少：共 {} 个，且它们已占满 {} 个连接的连接池。"
-             "请同时增大 --clients 和 connections=pool(SIZE)"},
-    sentence{"bottleneck_fault",
-             "the injected fault at {} s: attempts waited for keys that nobody held, for up to "
-             "{} s",
-             "在 {} s 注入的故障：尝试等待无人持有的键，最长 {} s"},
-    sentence{"bottleneck_stalled_server",
-             "one server, {}: its clients waited for at least {} s without a lock, unlike those "
-             "of the other servers",
-             "单台服务器 {}：其客户端至少等待 {} s 未获得锁，其他服务器的客户端则正常"},
-    sentence{"bottleneck_stalled_period",
-             "unknown: calls stalled in one period, which ended at {} s, and no single server "
-             "stood out",
-             "未知：调用在一段时间内停顿，该时段结束于 {} s，且没有哪台服务器特别突出"},
-    sentence{"bottleneck_hot_key_calls",
-             "a hot key: {} % of the wait was behind holders and their releases, mostly of {}. "
-             "Calls, writes or retry delays take longer than the job's hold. Use more keys",
-             "热点键：{} % 的等待时间在等待持有者及其释放，主要是 {}。"
-             "调用、写入或重试间隔的耗时超过作业的持有时间。请增加键的数量",
-             finding_type::key_queue},
-    sentence{"cpu_other_clients",
-             "about {} % of the server's work was for other clients",
-             "服务器约 {} % 的工作来自其他客户端"},
-    sentence{"cpu_busy_before",
-             "the server used {} % of a core even before the load",
-             "施压之前，服务器已占用 {} % 的核心"},
-    sentence{"cpu_light_load",
-             "the load was too light or too short to tell its cost from that of an idle server",
-             "负载太轻或太短，无法与服务器空闲时的开销区分"},
-    sentence{"cpu_unread_nodes",
-             "lockmark reads only {} of the cluster's {} nodes",
-             "lockmark 只读取了 {} 个节点，而集群有 {} 个"},
-    sentence{"cpu_not_reported",
-             "the server does not report its CPU time, or not to this user",
-             "服务器未报告其 CPU 时间，或未向此用户报告"},
-    sentence{"cpu_other_requests",
-             "other clients made requests whose cost the server does not report",
-             "其他客户端发出了请求，而服务器未报告这些请求的开销"},
-    sentence{"cpu_not_counted",
-             "the server could not be read throughout the load",
-             "未能在整个施压期间读取服务器"},
-    sentence{"cpu_faults",
-             "the job's faults add other work",
-             "作业中的故障带来了其他开销"},
-    sentence{"table_cpu_unknown",
-             "the CPU time per cycle of {} is unknown, because {}",
-             "{} 的每周期 CPU 时间未知：{}"},
-    sentence{"peak_machine_cpu", "lockmark and the server used {} % of this machine's cores",
-             "lockmark 和服务器占用了本机 {} % 的核心", finding_type::low_peak},
-    sentence{"peak_server_lacked_core",
-             "the server waited for a core for {} % of the time in which it had work",
-             "服务器有工作可做时，{} % 的时间在等待 CPU",
-             finding_type::low_peak},
-    sentence{"bottleneck_key_and_pool",
-             "a hot key and the connection pool: all {} connections held the lock, and the other "
-             "clients waited for one. Use shorter holds, or use more keys and more connections",
-             "热点键与连接池：全部 {} 个连接都持有锁，其他客户端在等待连接。请缩短持有时间，"
-             "或同时增加键和连接",
-             finding_type::key_queue},
-    sentence{"bottleneck_generator", "the load generator, which ran out of CPU time",
-             "压测程序，其 CPU 时间已耗尽"},
-    sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",
-             "本机：其他程序占用了本次运行所需的 CPU 时间"},
-    sentence{"bottleneck_starved_failing",
-             "{} % of the attempts were not granted, and this machine was too busy to tell why",
-             "{} % 的尝试未获得锁，本机过于繁忙，无法判断原因"},
-    sentence{"bottleneck_leak",
-             "leaked keys: check that a release or a failed acquire leaves no lock behind",
-             "键泄漏：请检查释放或获取失败后是否留下了锁"},
-    sentence{"bottleneck_lease_gaps",
-             "grants repeatedly paused for one lease ({}): some releases seem to leave the key "
-             "locked, or to wake no waiter",
-             "授予多次暂停一个租约的时长（{}）：部分释放似乎未解锁，或未唤醒等待者"},
-    sentence{"bottleneck_clients_queued",
-             "the rate was reached, but {} % of the attempts waited for an idle client. More "
-             "--clients may lower the latency",
-             "已达到设定速率，但 {} % 的尝试需等待空闲客户端。增大 --clients 可能降低延迟"},
-    sentence{"bottleneck_burst_with_fault",
-             "unknown: the injected fault may have delayed the burst. Compare a run without it",
-             "未知：注入的故障可能拖慢了这次突发。请与没有故障的运行对比"},
-    sentence{"bottleneck_kept_up", "none: the lock kept up with this load", "无：该锁能跟上此负载"},
-    sentence{"bottleneck_none",
-             "none: the lock kept up with the offered load. lockmark capacity finds its limit",
-             "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},
-    sentence{"bottleneck_not_granted",
-             "no resource was saturated, but {} % of the attempts were refused or failed",
-             "没有资源达到饱和，但有 {} % 的尝试被拒绝或失败"},
-    sentence{"bottleneck_no_reply",
-             "an outage: the server did not reply, and no lock was granted for {} s",
-             "服务中断：服务器没有回复，{} s 内未授予任何锁"},
-    sentence{"bottleneck_no_return",
-             "an outage: the client library or its server failed or did not respond, and no lock "
-             "was granted for {} s",
-             "服务中断：客户端库或其服务器出错或没有响应，{} s 内未授予任何锁"},
-    sentence{"bottleneck_stall",
-             "an outage: no lock was granted for {} s although clients were waiting. The server "
-             "stalled, or a key stayed locked",
-             "服务中断：虽有客户端等待，{} s 内未授予任何锁。服务器停顿，或键一直未释放"},
-    sentence{"bottleneck_no_grant",
-             "no attempt succeeded for {} s, although the server kept replying. The wait timeout "
-             "is too short for this load, or a key stayed locked",
-             "服务器一直有响应，但 {} s 内没有尝试成功。等待超时对该负载过短，或键一直未释放"},
-    sentence{"too_few_clients",
-             "the load was not delivered: too few clients ({}) for {}/s; use --clients {}",
-             "负载未达到：{} 个客户端不足以发出每秒 {} 次尝试；请使用 --clients {}",
-             finding_type::too_few_clients},
-    sentence{"burst_unfinished",
-             "the load was not delivered: only {} of the burst's {} requests ended",
-             "负载未达到：突发请求中只有 {}/{} 个结束", finding_type::burst_unfinished},
-    sentence{"no_takeover_yet",
-             "no standby took over in the {} after the fault; if the lock expires, run for "
-             "longer (--duration)",
-             "故障发生后 {} 内没有备用进程接管；如果该锁会过期，请延长运行时间（--duration）"},
-    sentence{"no_standby", "no client was waiting for the dead holder's key; use keys: one",
-             "没有客户端在等待已终止持有者的键；请使用 keys: one"},
-    sentence{"stuck_standby",
-             "STUCK: no standby took over in the {} after the holder died, although the lock "
-             "should have been free after {}",
-             "卡死：持有者终止后 {} 内没有备用进程接管，而该锁应在 {} 后释放"},
-    sentence{"generator_fell_behind",
-             "the load was not delivered: the load generator did not complete {} % of the attempts",
-             "负载未达到：压测程序未完成 {} % 的尝试"},
-    sentence{"waited_for_client", "{} % of the attempts found no idle client",
-             "{} % 的尝试没有空闲客户端可用",
-             finding_type::waited_for_client},
-    sentence{"locks_not_held",
-             "{} of {} granted locks were not held at their release, although no fault "
-             "explains it and the lease had not ended; the cause is not known: the client may "
-             "not take the lock, or a proxy or the server may lose it or misreport the release",
-             "没有可解释的故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；原因不明："
-             "可能是客户端没有真正加锁，也可能是代理或服务器丢失了锁或误报了释放结果",
-             finding_type::locks_not_held},
-    sentence{"failover",
-             "a failover that lockmark did not cause moved the primary from {} to {}",
-             "发生了并非由 lockmark 引起的故障转移，主节点从 {} 切换到 {}",
-             finding_type::cluster_change},
-    sentence{"failover_of_part",
-             "a failover that lockmark did not cause moved a primary from {} to {} ({})",
-             "发生了并非由 lockmark 引起的故障转移，主节点从 {} 切换到 {}（{}）",
-             finding_type::cluster_change},
-    sentence{"split_target", "the target stopped being one cluster: {}",
-             "目标不再是同一个集群：{}", finding_type::cluster_change},
-    sentence{"read_only", "the target stopped accepting writes: {}", "目标不再接受写入：{}",
-             finding_type::cluster_change},
-    sentence{"split_results",
-             "the target was not one cluster, so the results do not describe one lock service",
-             "目标不是同一个集群，因此结果不能代表单个锁服务", finding_type::split_results},
-    sentence{"data_removed",
-             "the run's data was removed from the server while lockmark was suspended or "
-             "disconnected, as lockmark clean does to a run that looks abandoned; repeat the run",
-             "lockmark 被挂起或断开连接期间，本次运行的数据已从服务器上删除"
-             "（lockmark clean 会清理看似已废弃的运行）；请重新运行",
-             finding_type::split_results},
-    sentence{"data_maybe_removed",
-             "lockmark was suspended or disconnected for so long that lockmark clean may have "
-             "removed the run's data; repeat the run",
-             "lockmark 被挂起或断开连接的时间过长，lockmark clean 可能已删除本次运行的数据；"
-             "请重新运行",
-             finding_type::split_results},
-    sentence{"cause_split",
-             "probable cause: the target was not one cluster, so different servers could grant "
-             "the same lock",
-             "可能的原因：目标不是同一个集群，不同的服务器可能授予同一把锁",
-             finding_type::cluster_change},
-    sentence{"cause_failover",
-             "the first of them coincides with a failover, noticed at {} s, from {} to {}; "
-             "repeat the run to tell whether the lock also fails without one",
-             "首次违规与一次故障转移同时发生（第 {} s 发现，从 {} 切换到 {}）；"
-             "请重新运行，以确认没有故障转移时锁是否也会失效", finding_type::cluster_change},
-    sentence{"cause_unproven", "lockmark could not confirm that the target is one cluster: {}",
-             "lockmark 无法确认目标是同一个集群：{}", finding_type::cluster_change},
-    sentence{"resource_split", "resource.target stopped being one cluster: {}",
-             "resource.target 不再是同一个集群：{}", finding_type::cluster_change},
-    sentence{"resource_read_only", "resource.target stopped accepting writes: {}",
-             "resource.target 不再接受写入：{}", finding_type::cluster_change},
-    sentence{"resource_split_results",
-             "resource.target was not one cluster, so the results do not describe one database",
-             "resource.target 不是同一个集群，因此结果不能代表单个数据库",
-             finding_type::split_results},
-    sentence{"cause_resource_split",
-             "probable cause: resource.target was not one cluster, so updates could reach "
-             "different servers",
-             "可能的原因：resource.target 不是同一个集群，更新可能到达不同的服务器",
-             finding_type::cluster_change},
-    sentence{"agent_lost",
-             "the load was not delivered: agent {} on {} was lost at {} s, with {} of {} "
-             "participants",
-             "负载未达到：代理 {}（主机 {}）在第 {} s 失联，带走 {}/{} 个参与进程"},
-    sentence{"participant_died",
-             "the load was not delivered: participant {} on {} died at {} s",
-             "负载未达到：参与进程 {}（{}）在第 {} s 意外退出"},
-    sentence{"debug_build", "debug build", "调试版本"},
-    sentence{"client_changed",
-             "the client's file {} changed during the run, so it is unknown which code ran",
-             "客户端的文件 {} 在运行期间发生了变化，无法确定运行的是哪份代码",
-             finding_type::client_changed},
-    sentence{"late_host",
-             "agent {} received the start or stop time {} ms too late, so the hosts' measurement "
-             "windows differ",
-             "代理 {} 晚 {} ms 才得知开始或结束的时刻：各主机的测量时段不同"},
-    sentence{"busy_worker", "a load thread used {} % of its core (limit {} %)",
-             "一个负载线程用了其核心的 {} %（上限 {} %）", finding_type::generator_cpu},
-    sentence{"busy_harness", "the load generator used {} % of its cores (limit {} %)",
-             "压测程序用了其全部核心的 {} %（上限 {} %）", finding_type::generator_cpu},
-    sentence{"busy_proxies", "lockmark's proxies used {} % of a core (limit {} %)",
-             "压测程序的代理用了一个核心的 {} %（上限 {} %）", finding_type::generator_cpu},
-    sentence{"late_attempts",
-             "attempts started {} ms late at p99 although a client was idle (limit {} ms)",
-             "虽有空闲客户端，尝试在 p99 处仍晚开始 {} ms（上限 {} ms）",
-             finding_type::short_stalls},
-    sentence{"hiccups", "host stalls ({} ms at p99.9) exceed the measured p99 of {} ms",
-             "空闲线程在 p99.9 处被推迟运行 {} ms，长于所报告的 p99（{} ms）",
-             finding_type::short_stalls},
-    sentence{"hiccups_of_time", "host stalls ({} ms or longer for 1 % of the time) exceed the "
-             "measured p99 of {} ms",
-             "有 1 % 的时间空闲线程被推迟运行 {} ms 或更久，长于所报告的 p99（{} ms）",
-             finding_type::short_stalls},
-    sentence{"host_stalls",
-             "this machine delayed the load generator by up to {} ms",
-             "本机使压测程序最多延迟了 {} ms", finding_type::short_stalls},
-    sentence{"lockmark_froze",
-             "lockmark stalled unexpectedly for {} s of the {} s measured (longest stall: {} s, "
-             "starting at {} s)",
-             "lockmark 停顿 {} s（测量共 {} s；最长 {} s，始于第 {} s），并非作业注入的故障",
-             finding_type::freeze},
-    sentence{"thread_froze",
-             "load thread {} stalled unexpectedly for {} s of the {} s measured (longest stall: "
-             "{} s, starting at {} s)",
-             "负载线程 {} 停顿 {} s（测量共 {} s；最长 {} s，始于第 {} s），并非作业注入的故障",
-             finding_type::freeze},
-    sentence{"participants_froze",
-             "every participant stalled unexpectedly for {} s of the {} s measured (longest "
-             "stall: {} s, starting at {} s)",
-             "所有参与进程停顿 {} s（测量共 {} s；最长 {} s，始于第 {} s），并非作业注入的故障",
-             finding_type::freeze},
-    sentence{"participant_froze",
-             "participant {} stalled unexpectedly for {} s of the {} s measured (longest stall: "
-             "{} s, starting at {} s)",
-             "参与进程 {} 停顿 {} s（测量共 {} s；最长 {} s，始于第 {} s），并非作业注入的故障",
-             finding_type::freeze},
-    sentence{"machine_suspended",
-             "the machine was suspended for {} s, starting {} s into the measurement",
-             "机器被挂起 {} s，始于测量的第 {} s"},
-    sentence{"steal", "the hypervisor took {} % of the CPU time (limit {} %)",
-             "虚拟机监控程序占用了机器的 {} %（上限 {} %）", finding_type::steal},
-    sentence{"throttled", "the CPU quota throttled the load generator {} times",
-             "CPU 配额使压测程序停顿 {} 次", finding_type::generator_cpu},
-    sentence{"cpu_waiting", "too few CPU cores: tasks waited for a core {} % of the time",
-             "CPU 核心不足：{} % 的时间有任务在等待核心", finding_type::cpu_pressure},
-    sentence{"starved",
-             "other programs used {} of this machine's {} cores, while on average {} of the run's "
-             "threads waited for a core",
-             "其他程序占用了本机 {} 个核心（共 {} 个），同时本次运行平均有 {} 个线程在等待核心",
-             finding_type::starved},
-    sentence{"littles_law",
-             "the sampled number of active clients differs by {} % from the number that the "
-             "timestamps imply (Little's law)",
-             "在途客户端数的采样值与时间戳推算值相差 {} %（利特尔法则）"},
-    sentence{"dropped", "saturated: {} scheduled attempts were dropped",
-             "饱和：丢弃了 {} 次到期的尝试", finding_type::dropped},
-    sentence{"too_few_begun",
-             "the load was not delivered: attempts arrived at {}/s instead of the requested {}/s",
-             "负载未达到：每秒只发出 {} 次尝试，而要求为每秒 {} 次",
-             finding_type::too_few_begun},
-    sentence{"near_floor",
-             "the requested rate of {}/s is more than half of the load generator's maximum of {}/s",
-             "每秒 {} 次的负载超过压测程序不带锁时（每秒 {} 次）的一半",
-             finding_type::near_floor},
-    sentence{"held_less_by_handoffs",
-             "the key was held only {} of the time because hand-offs are slow relative to the "
-             "hold time (it was free with clients waiting {} of the time)",
-             "锁仅有 {} 的时间被持有，{} 的时间空闲却有人等待：交接时间相对持有时间较长",
-             finding_type::idle_key},
-    sentence{"held_less_by_demand",
-             "the key was held only {} of the time because demand was low (it was free with "
-             "clients waiting {} of the time)",
-             "锁仅有 {} 的时间被持有，{} 的时间空闲却有人等待：客户端的需求不更多",
-             finding_type::idle_key},
-    sentence{"runs_left_out", "{} of {} runs were excluded because they were INVALID or incomplete",
-             "{}/{} 次运行无效或不完整，未计入", finding_type::runs_left_out},
-    sentence{"drifting", "no steady state: p50 changed over the run", "不平稳：p50 在运行期间有变化",
-             finding_type::drift},
-    sentence{"p50_fell", "no steady state: p50 fell from {} to {} over the run",
-             "不平稳：p50 在运行期间从 {} 降至 {}", finding_type::drift},
-    sentence{"p50_rose", "no steady state: p50 rose from {} to {} over the run",
-             "不平稳：p50 在运行期间从 {} 升至 {}", finding_type::drift},
-    sentence{"untested_nothing", "not tested: {}", "未检验：{}",
-             finding_type::untested_without_attempts},
-    sentence{"untested_shared",
-             "not tested: this is a shared lock, and no client requested exclusive access",
-             "未检验：任意多个客户端可同时持有，而没有与其互斥者参与",
-             finding_type::untested_without_contention},
-    sentence{"untested_one_client", "not tested: a single client cannot violate mutual exclusion",
-             "未检验：只有一个客户端，无可互斥者", finding_type::untested_without_contention},
-    sentence{"untested_own_keys", "not tested: each client used a different key",
-             "未检验：每个客户端使用各自的键", finding_type::untested_without_contention},
-    sentence{"untested_unique_keys", "not tested: each attempt used a different key",
-             "未检验：每次尝试使用不同的键", finding_type::untested_without_contention},
-    sentence{"untested_no_grant", "not tested: no client was granted the lock",
-             "未检验：没有客户端获得锁", finding_type::untested_otherwise},
-    sentence{"untested_no_hold",
-             "not tested: the lock was held too briefly to observe an overlap (hold: 0s)",
-             "未检验：每次持有都在能读到其他客户端的应答之前结束（hold: 0s）",
-             finding_type::untested_without_holds},
-    sentence{"untested_no_meeting",
-             "not tested: no client requested a key while another client held it, so nothing "
-             "contended",
-             "未检验：没有发生竞争，没有客户端在键被他人持有时请求该键",
-             finding_type::untested_without_contention},
-    sentence{"untested_overload",
-             "not tested: checking could not keep up, and none of the checked requests competed "
-             "for a key",
-             "未检验：检查跟不上负载，且已检查的请求均未发生键竞争",
-             finding_type::untested_otherwise},
-    sentence{"checked_keys",
-             "checking could not keep up, so safety, hand-offs and owner changes cover only {} of "
-             "the keys and {} of the grants; latency and throughput count every attempt",
-             "检查跟不上负载，安全性、交接和持有者变更仅覆盖 {} 的键和 {} 的授予；"
-             "延迟和吞吐量仍统计所有尝试", finding_type::partly_checked},
-    sentence{"checked_until",
-             "checking could not keep up and stopped early, so safety, hand-offs and owner changes "
-             "cover only {} of the grants, and a stuck key would have been missed; latency and "
-             "throughput count every attempt",
-             "检查跟不上负载并已提前停止，安全性、交接和持有者变更仅覆盖 {} 的授予，"
-             "且无法发现卡住的键；延迟和吞吐量仍统计所有尝试", finding_type::partly_checked},
-    sentence{"fault_unchecked",
-             "checking could not keep up, so the recovery from the fault {} is unknown; lower the "
-             "load",
-             "检查跟不上负载，故障 {} 之后的恢复情况未知；请降低负载"},
-    sentence{"untested_no_conflict", "not tested: no two updates ran concurrently",
-             "未检验：没有提交与其他提交相遇", finding_type::untested_without_contention},
-    sentence{"never_granted",
-             "starvation: {} clients competed and {} never acquired the lock during the "
-             "measurement",
-             "饥饿：{} 个客户端中有 {} 个在测量期间从未获得锁", finding_type::client_starvation},
-    sentence{"even_arrivals",
-             "evenly spaced arrivals did not meet, so this load did not test contention; for "
-             "random arrivals, use {}",
-             "等间隔到达的请求互不相遇，此负载未检验竞争；如需随机到达，请使用 {}",
-             finding_type::even_arrivals},
-    sentence{"short_even_arrivals",
-             "Evenly spaced arrivals did not meet ({}). For random ones, add :random to the rate",
-             "等间隔到达的请求互不相遇（{}）。如需随机到达，请在速率后加 :random"},
-    sentence{"few_took_most",
-             "starvation: {} clients competed and the top {} received {} % of the grants",
-             "饥饿：{} 个客户端中最幸运的 {} 个占全部获取的 {} %",
-             finding_type::client_starvation},
-    sentence{"pipe", "external client: {} of IPC overhead per call, subtracted",
-             "客户端在独立进程中：每次调用的管道开销为 {}，已扣除", finding_type::ipc_overhead},
-    sentence{"pipe_and_p99",
-             "external client: {} of IPC overhead per call (p99 {}), subtracted",
-             "客户端在独立进程中：每次调用的管道开销为 {}（p99 为 {}），已扣除",
-             finding_type::ipc_overhead},
-    sentence{"long_pipe",
-             "IPC overhead is high ({} ms at {}, limit {} ms) and may include queueing in the "
-             "external client, so the corrected latency of {} ms is an estimate",
-             "已从响应中扣除管道开销 {} ms（{} 处，上限 {} ms），余下 {} ms 只是估计值："
-             "因为客户端未及时读取的请求也在管道中等待", finding_type::long_ipc},
-    sentence{"pipe_unknown",
-             "the external client does not timestamp its replies, so the times include IPC "
-             "overhead",
-             "客户端的应答不带时间戳：到其进程的管道开销计入各时间", finding_type::ipc_unknown},
-    sentence{"pipe_limit",
-             "IPC took {} % of the time, so the client alone would be faster; use a helper library "
-             "or version 3 of the adapter protocol",
-             "进程间通信占用了 {} % 的时间，客户端单独运行会更快；请使用辅助库或第 3 版适配器协议",
-             finding_type::ipc_limit},
-    sentence{"pipe_limit_of_job",
-             "IPC took {} % of the time, so the client alone would be faster; the job's setting "
-             "'{}' needs a request for each call",
-             "进程间通信占用了 {} % 的时间，客户端单独运行会更快；任务的设置 '{}' 要求每次调用都单独发送请求",
-             finding_type::ipc_limit},
-    sentence{"late_plan",
-             "the external client waited for planned cycles for {} % of the time",
-             "外部尝试有 {} % 的时间在等待预先规划的周期", finding_type::late_plan},
-    sentence{"grants_without_requests",
-             "the median acquire took {} ns, which is too short for a request to the server; check "
-             "for a forgotten await",
-             "获取锁的耗时中位数为 {} ns，不足以向服务器发送一次请求；请检查是否遗漏了 await"},
-    sentence{"stuck",
-             "STUCK: key {} could not be acquired for {} s although no client held it (a lease, "
-             "session or abandoned wait should expire within {} s)",
-             "卡死：键 {} 无人持有，却有 {} s 无法获取（租约、会话或已放弃的等待最多可解释 {} s）"},
-    sentence{"stuck_reentered",
-             "STUCK: key {} stayed locked after its release; for {} s only its last owner could "
-             "acquire it (lease or session expiry should take at most {} s)",
-             "卡死：键 {} 释放后仍被锁定，{} s 内只有上一个持有者能够获取"
-             "（租约或会话最多可解释 {} s）"},
-    sentence{"stuck_expected",
-             "stuck, as expected: key {} could not be acquired for {} s; this lock is known to "
-             "stay locked after a crash or a lost request",
-             "卡死（符合预期）：键 {} 有 {} s 无法获取；已知该锁在崩溃或请求丢失后不会自动释放"},
-    sentence{"progress_not_due",
-             "progress unknown: key {} was still locked after {} s, but lockmark allows {} s "
-             "for its leases or sessions to expire; shorten that timeout or run for longer",
-             "进展未确认：键 {} 在 {} s 后仍被锁定，但租约或会话可解释 {} s；"
-             "请将其缩短或延长运行时间"},
-    sentence{"progress_leaked",
-             "the lock leaks keys: key {} stayed locked for {} s without a holder, until its lease "
-             "expired",
-             "锁泄漏了键：键 {} 无人持有却被锁定 {} s，直到租约到期"},
-    sentence{"unserved_leak",
-             "the lock leaks keys: key {} stayed locked without a holder from {} s until its lease "
-             "expired at {} s",
-             "锁泄漏了键：键 {} 从 {} s 起无人持有却被锁定，直到 {} s 租约到期"},
-    sentence{"unserved_key", "key {} was not granted from {} s to {} s, although no client held it",
-             "键 {} 从 {} s 到 {} s 无人持有，却未被授予"},
-    sentence{"unserved_request",
-             "instance {} client {} was not granted key {} from {} s to {} s, although no client "
-             "held it",
-             "实例 {} 的客户端 {} 未能获得键 {}（从 {} s 到 {} s），尽管无人持有该键"},
-    sentence{"unserved_client",
-             "instance {} client {} got no lock from {} s to {} s, although it kept asking",
-             "实例 {} 的客户端 {} 从 {} s 到 {} s 一直在请求，却未获得任何锁"},
-    sentence{"unserved_all",
-             "no lock was granted from {} s to {} s, although clients asked for free keys",
-             "从 {} s 到 {} s 未授予任何锁，尽管有客户端在请求空闲的键"},
-    sentence{"unserved_unknown",
-             "progress unknown: too many keys or clients waited for long to check them all",
-             "进展未确认：长时间等待的键或客户端过多，无法逐一检查"},
-    sentence{"verdict_unexcused_errors", "errors that no fault explains: {} in one run, mostly: {}",
-             "一次运行中有 {} 次错误无法用故障解释，主要是：{}"},
-    sentence{"verdict_few_undisturbed",
-             "only {} % of the attempts were granted, apart from those that a fault disrupted",
-             "除受故障干扰的尝试外，只有 {} % 的尝试获得了锁"},
-    sentence{"progress_undecided", "progress unknown: key {} may still be locked ({})",
-             "进展未确认：键 {} 可能仍被锁定（{}）"},
-    sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
-             "失败或未得到应答的调用占用了客户端 {} % 的时间"},
-    sentence{"hung_clients", "{} of {} clients hung in a call that never returned",
-             "{} 个客户端（共 {} 个）的调用始终没有返回"},
-    sentence{"outage_with_errors",
-             "calls failed, and no lock was granted for {} % of the measurement",
-             "出现了失败的调用，且测量期间有 {} % 的时间没有授予任何锁"},
-    sentence{"many_unexcused_errors",
-             "{} of {} operations failed or had an unknown outcome at times that no fault "
-             "explains; most common error: {} (count: {})",
-             "有 {}/{} 次操作失败或结果未知，且无法用故障解释；最常见的错误：{}（{} 次）"},
-    sentence{"many_errors",
-             "{} of {} operations failed or had an unknown outcome although no fault was injected; "
-             "most common error: {} (count: {})",
-             "未注入故障，却有 {}/{} 次操作失败或结果未知；最常见的错误：{}（{} 次）"},
-    sentence{"some_errors", "most common error: {} ({} of {})", "最常见的错误：{}（{}/{} 次）",
-             finding_type::some_errors},
-    sentence{"word_pass", "PASS", "通过"},
-    sentence{"word_qualified", "PASS with reservations", "有保留地通过"},
-    sentence{"word_undecided", "UNDECIDED", "未定"},
-    sentence{"word_inconclusive", "INCONCLUSIVE", "无法判断"},
-    sentence{"word_invalid", "INVALID", "无效"},
-    sentence{"word_error", "ERROR", "出错"},
-    sentence{"word_failed", "FAILED", "未通过"},
-    sentence{"word_regression", "REGRESSION", "性能回退"},
-    sentence{"word_stuck", "STUCK", "卡死"},
-    sentence{"word_not_held", "NOT HELD", "未能互斥"},
-    sentence{"verdict_more", "{} (and {} more)", "{}（另有 {} 项）"},
-    sentence{"verdict_not_shown", "no result for the check {}", "检查 {} 没有结果"},
-    sentence{"verdict_unfinished", "the command has not finished", "命令尚未结束",
-             finding_type::still_running},
-    sentence{"verdict_interrupted", "the command was interrupted", "命令被中断"},
-    sentence{"verdict_exclusion_was", "mutual exclusion was {}", "互斥性{}"},
-    sentence{"verdict_violation", "{} violation", "{} 次违例"},
-    sentence{"writes_lost",
-             "{} lost updates",
-             "丢失 {} 次更新"},
-    sentence{"writes_lost_one",
-             "1 lost update",
-             "丢失 1 次更新"},
-    sentence{"writes_lost_early",
-             "{} lost updates, because the lock was released before the commit",
-             "丢失 {} 次更新，因为锁在提交之前就已释放"},
-    sentence{"writes_oversold",
-             "oversold by {} (lost updates: {})",
-             "超卖 {} 件（丢失 {} 次更新）"},
-    sentence{"writes_missing",
-             "{} lost updates; the database acknowledged {} of them, but no longer has them",
-             "丢失 {} 次更新；其中 {} 次已被数据库确认，但已不在数据库中"},
-    sentence{"because", "{}, because {}", "{}，因为{}"},
-    sentence{"because_also", "{}, and because {}", "{}，也因为{}"},
-    sentence{"loss_early_release",
-             "the lock was released before the commit",
-             "锁在提交之前就已释放"},
-    sentence{"loss_ended_lease",
-             "a holder's lease, session or time limit ended before its commit",
-             "持有者的租约、会话或时限在提交之前就已结束"},
-    sentence{"loss_two_holders", "two clients held the lock at once", "两个客户端同时持有锁"},
-    sentence{"loss_no_lock",
-             "the read and the write are separate transactions without a lock",
-             "读取和写入是两个独立的事务，且没有加锁"},
-    sentence{"loss_stale_read",
-             "a holder's read was stale: it missed a commit that had already been acknowledged",
-             "持有者读到了过期数据，未包含已确认的提交"},
-    sentence{"loss_failover",
-             "a failover promoted a server that had not received those commits",
-             "故障转移后的新主库未收到这些提交"},
-    sentence{"protected_by_server",
-             "no update was lost, because the server rejected conflicting transactions ({} x {})",
-             "没有丢失更新，因为服务器拒绝了冲突的事务（{} 次 {}）"},
-    sentence{"protected_by_fence",
-             "no update was lost, because the rows rejected stale fencing tokens",
-             "没有丢失更新，因为数据行拒绝了过期的 fencing token"},
-    sentence{"protected_by_waiting_reads",
-             "no update was lost, because at the serializable level, the next holder's read waits "
-             "for the commit",
-             "没有丢失更新，因为在 serializable 隔离级别下，下一个持有者的读取会等待提交完成"},
-    sentence{"protected_by_dirty_reads",
-             "no update was lost, because at the read uncommitted level, the next holder reads "
-             "the uncommitted write",
-             "没有丢失更新，因为在 read uncommitted 隔离级别下，下一个持有者能读到未提交的写入"},
-    sentence{"protected_by_pool",
-             "no update was lost, because all transactions took turns on one pooled connection",
-             "没有丢失更新，因为所有事务都在连接池的同一个连接上依次执行"},
-    sentence{"verdict_blind_early_release",
-             "the early release lost no update, but nothing was seen to prevent that, so this load "
-             "may not reveal a loss",
-             "提前释放没有丢失更新，但未发现任何保护机制，因此该负载可能无法暴露丢失"},
-    sentence{"protected_by_lock",
-             "no update was lost, because each holder committed before the next one got the lock",
-             "没有丢失更新，因为每个持有者都在下一个持有者获得锁之前完成了提交"},
-    sentence{"writes_unexplained",
-             "the rows have {} updates that no client committed or had in doubt",
-             "数据行中有 {} 次更新不属于任何已提交或结果未知的写入"},
-    sentence{"untested_uncounted",
-             "not tested: the rows could not be counted after the load",
-             "未检验：压测后无法统计数据行",
-             finding_type::untested_otherwise},
-    sentence{"untested_no_commit",
-             "not tested: no write was committed",
-             "未检验：没有任何写入被提交",
-             finding_type::untested_otherwise},
-    sentence{"untested_control",
-             "not tested: this is a control, which is expected to lose updates",
-             "未检验：这是对照组，预期会丢失更新",
-             finding_type::untested_without_contention},
-    sentence{"verdict_blind_control",
-             "the control lost no update, so this load may not reveal a loss",
-             "对照组没有丢失更新，因此该负载可能无法暴露丢失"},
-    sentence{"verdict_few_committed",
-             "only {} % of the attempts succeeded",
-             "只有 {} % 的尝试成功",
-             finding_type::few_grants},
-    sentence{"bottleneck_hot_row",
-             "a hot row: on average, {} updates of one row were queuing in the database. Split "
-             "that row",
-             "热点行：平均有 {} 个对同一行的更新在数据库中排队。请拆分该行"},
-    sentence{"bottleneck_sold_out",
-             "the stock: most attempts found their row sold out",
-             "库存：大多数尝试发现该行已售罄"},
-    sentence{"bottleneck_not_committed",
-             "not the lock: {} holders could not commit their write",
-             "不在锁：{} 个持有者未能提交写入"},
-    sentence{"bottleneck_stage_clients",
-             "too few clients: on average, stages of up to {} saturated nothing. Raise their "
-             "targets for more TPS",
-             "客户端太少：最多 {} 个客户端的各阶段平均而言未使任何资源饱和。提高阶段目标可"
-             "提高吞吐量"},
-    sentence{"verdict_commits_behind",
-             "the commits did not keep up with the arrivals",
-             "提交速度跟不上请求的到达速度"},
-    sentence{"verdict_late_commits",
-             "{} of the commits in doubt may have ended after the release, because that many "
-             "updates were overwritten",
-             "有 {} 次结果未知的提交可能在释放锁之后才完成，因为同样多的更新被覆盖"},
-    sentence{"table_sold_out",
-             "TPS, latency and retries leave out the attempts that found their row sold out",
-             "TPS、延迟和重试次数不包括发现已售罄的尝试"},
-    sentence{"bottleneck_write",
-             "the write: attempts spent {} % of their time in the resource's database, {} each",
-             "写入：尝试有 {} % 的时间花在资源数据库上，每次 {}"},
-    sentence{"bottleneck_write_pool",
-             "the resource's pool: holders spent {} % of the time waiting for a database "
-             "connection. Use a larger pool",
-             "资源连接池：持有者有 {} % 的时间在等待数据库连接。请增大连接池"},
-    sentence{"verdict_violations", "{} violations", "{} 次违例"},
-    sentence{"verdict_unproven_target", "the target could not be confirmed to be one cluster: {}",
-             "无法确认目标是同一个集群：{}"},
-    sentence{"verdict_busy_host",
-             "this machine was busy, so the lock may be faster. Measure on a quieter one",
-             "本机繁忙，锁的实际性能可能更好。请在更空闲的机器上测量"},
-    sentence{"verdict_own_limit",
-             "lockmark was the limit, so the lock may be faster",
-             "lockmark 自身成为瓶颈，锁的实际性能可能更好"},
-    sentence{"verdict_starved",
-             "this machine was busy: other programs used {} of its {} cores. Stop them, or "
-             "measure on a quieter machine",
-             "本机繁忙：其他程序占用了 {} 个核（共 {} 个）。请停止它们，或在更空闲的机"
-             "器上测量"},
-    sentence{"verdict_bound", "the load generator or its machine limited the results",
-             "结果受压测程序或其所在机器限制"},
-    sentence{"verdict_noisy", "host noise made the timings worse than they are",
-             "主机噪声使计时结果比实际更差"},
-    sentence{"verdict_errors", "errors without an injected fault: {} in one run, mostly: {}",
-             "未注入故障，一次运行中却出现 {} 次错误，主要是：{}"},
-    sentence{"verdict_few_granted", "only {} % of the attempts were granted",
-             "只有 {} % 的尝试获得了锁", finding_type::few_grants},
-    sentence{"verdict_overloaded", "overloaded: only {} % of the attempts were granted",
-             "过载：只有 {} % 的尝试获得了锁", finding_type::few_grants},
-    sentence{"verdict_overloaded_writes", "overloaded: only {} % of the attempts succeeded",
-             "过载：只有 {} % 的尝试成功", finding_type::few_grants},
-    sentence{"verdict_queue_grew",
-             "overloaded: the lock sustained only {} % of the rate, and its queue kept growing",
-             "过载：锁只能承受该速率的 {} %，队列持续增长", finding_type::overload},
-    sentence{"verdict_stalled",
-             "lockmark was stopped or stalled for {} s, which made the results worse. Run it again",
-             "lockmark 被暂停或停顿了 {} 秒，结果因此变差。请重新运行"},
-    sentence{"verdict_deadlocks", "clients deadlocked", "客户端发生了死锁"},
-    sentence{"verdict_few_of_operation",
-             "operation {} was granted in only {} % of its attempts in one run",
-             "操作 {} 在一次运行中只有 {} % 的尝试获得了锁"},
-    sentence{"verdict_absent_operation", "operation {} made no attempt in one run",
-             "操作 {} 在一次运行中没有发起任何尝试"},
-    sentence{"verdict_lost_locks", "{} of {} locks in one run were no longer held at their release",
-             "一次运行中有 {}/{} 个锁在释放时已不再持有", finding_type::lost_locks},
-    sentence{"verdict_lost_renewals", "{} of {} renewals in one run failed to extend the lock",
-             "一次运行中有 {}/{} 次续期未能延长锁", finding_type::lost_locks},
-    sentence{"verdict_timeout_ignored",
-             "the client does not keep its wait timeout (late grants in one run: {})",
-             "客户端未遵守等待超时（一次运行中有 {} 次在超时后才获得锁）"},
-    sentence{"latency_includes_hold",
-             "an earlier version measured this optimistic lock, so its latency includes the hold "
-             "and the commit",
-             "该乐观锁由旧版本测量，其延迟包含持有和提交的时间"},
-    sentence{"verdict_shut_out", "a client never got the lock", "有客户端始终未获得锁",
-             finding_type::overload},
-    sentence{"verdict_no_grant", "no attempt was granted", "没有任何尝试获得锁",
-             finding_type::few_grants},
-    sentence{"verdict_stopped_granting",
-             "grants stopped {} s before the end of the run and did not resume",
-             "运行结束前 {} 秒起不再授予锁，且未恢复", finding_type::stopped_granting},
-    sentence{"verdict_no_recovery",
-             "the lock did not recover from the fault before the run ended. Run for more than a "
-             "lease after the fault, or check that the client reconnects",
-             "运行结束前锁未从故障中恢复。请在故障后再运行一个租期以上，或检查客户端是否会重连"},
-    sentence{"verdict_gap", "no attempt was granted for {} s", "有 {} 秒没有任何尝试获得锁"},
-    sentence{"verdict_saturated", "the lock could not keep up with the load", "锁跟不上负载",
-             finding_type::overload},
-    sentence{"peak_below_one_client",
-             "the peak of {} ({}/s) is below its rate with one client ({}/s), so the machine was "
-             "busy or more clients slow it down",
-             "{} 的峰值（{}/s）低于单客户端的速率（{}/s）：机器繁忙，或客户端增多会拖慢该锁",
-             finding_type::low_peak},
-    sentence{"closing_stuck", "STUCK: {}", "卡死：{}"},
-    sentence{"closing_in", "{}: {}", "{}：{}"},
-    sentence{"closing_soonest", "Fastest recovery after a holder crashes: {}",
-             "持有者死亡后最快再次授予：{}"},
-    sentence{"closing_fast_even", "Fast, with even wait times: {}", "快且均匀：{}"},
-    sentence{"closing_even", "Even wait times: {}", "等待均匀：{}"},
-    sentence{"closing_fast_uneven", "Fast, but with uneven wait times: {}", "快但不均匀：{}"},
-    sentence{"closing_uneven", "Uneven wait times: {}", "等待不均匀：{}"},
-    sentence{"closing_unknown", "Too few samples to judge: {}", "样本太少，无法判断：{}"},
-    sentence{"closing_no_safety", "No safety guarantee: {}", "不承诺安全性：{}"},
-    sentence{"closing_undeclared", "No declared safety class: {}", "未声明安全等级：{}"},
-    sentence{"closing_bounds", "Limited by the load generator or its machine: {}",
-             "仅为界限，压测程序本身是瓶颈：{}"},
-    sentence{"closing_untested", "Not tested: {}", "未检验：{}"},
-    sentence{"closing_violated", "DID NOT HOLD: {}", "未能互斥：{}"},
-    sentence{"closing_invalid", "INVALID or incomplete (do not use these results): {}",
-             "无效或未完成，不可采用：{}"},
-    sentence{"closing_alike",
-             "The speed differences between these locks are within run-to-run variation",
-             "各次运行的差异之内无法分出快慢"},
-    sentence{"closing_figures", "{} (fairness {}, p99 is {} times p50)",
-             "{}（公平性 {}，p99 为 p50 的 {} 倍）"},
-    sentence{"closing_next", "Next: {}", "下一步：{}"},
-    sentence{"closing_report", "Report: {}", "报告：{}"},
-    sentence{"closing_more", "{} and {} more", "{} 等另 {} 个"},
-    sentence{"closing_lacks_runs", "Some runs could not be made: {}", "部分运行未能进行：{}"},
-    sentence{"closing_unmeasured", "Not measured: {}", "未测量：{}"},
-    sentence{"table_unmeasured", "not measured: {}", "未测量：{}", finding_type::run_missing},
-    sentence{"table_few_samples",
-             "the time limit ended the run with fewer than {} samples",
-             "运行因时间限制而结束，样本少于 {} 个", finding_type::few_samples},
-    sentence{"table_invalid_note",
-             "INVALID: do not use the timings of this row",
-             "无效：请勿采用此行的计时结果"},
-    sentence{"table_reimplemented",
-             "* lockmark's reimplementation, not the original code ({})",
-             "* lockmark 的重新实现，并非原始代码（{}）"},
-    sentence{"table_bounds",
-             "\">=\" and \"<=\": the lock does at least this well, but the load generator or its "
-             "host limited the measurement: {}",
-             "“>=”和“<=”：锁的实际表现不低于此值，但测量受压测程序或其主机限制：{}"},
-    sentence{"table_timeouts",
-             "\"> T\": more than 1 % of the attempts were not granted within T",
-             "“> T”：超过 1 % 的尝试未在 T 内获得锁"},
-    sentence{"table_refusing_loses", "A lock that refused most attempts beats no lock that waited",
-             "拒绝了多数尝试的锁不会胜过等待的锁"},
-    sentence{"table_refused",
-             "\"refused\": the percentile falls among attempts that were refused before their "
-             "timeout",
-             "“refused”：该百分位数落在超时前被拒绝的尝试中"},
-    sentence{"table_grants", "Grants only, {}: {}", "仅成功的获取，{}：{}"},
-    sentence{"run_reimplemented",
-             "reimplementation of {}, without its own retries after a fault",
-             "{} 的重新实现，不含其在故障后的重试"},
-    sentence{"table_acquire", "acquire {}", "获取 {}"},
-    sentence{"table_operation_columns",
-             "For these jobs, p50 and p99 cover the whole operation, and the acquire columns the"
-             " wait for the lock, also in attempts that found their row sold out.",
-             "对这些任务，p50 和 p99 涵盖整个操作；获取列是等待锁的时间，包括发现已售罄的尝试。"},
-    sentence{"table_reimplemented_rows",
-             "lockmark's reimplementations, not the original libraries: {}",
-             "lockmark 的重新实现，并非原始代码：{}"},
-    sentence{"lock_reimplemented",
-             "{} is a reimplementation of {}, without its own retries after a fault",
-             "{} 是 {} 的重新实现，不含其在故障后的重试"},
-    sentence{"table_median", "Lowest p50 latency", "p50 延迟最低"},
-    sentence{"table_median_in", "Lowest p50 latency in {}", "p50 延迟最低（{}）"},
-    sentence{"table_upper_median",
-             "{} (the higher of the middle two)",
-             "{}（取中间两个值中较大者）"},
-    sentence{"table_totals",
-             "violations, lost updates and oversold items are totals of all runs",
-             "违例、丢失更新和超卖是所有运行的总和"},
-    sentence{"short_no_lock_held", "no lock is known to have held", "没有已知保持互斥的锁"},
-    sentence{"verdict_few_in_one_run",
-             "only {} % of the attempts succeeded in one of the runs",
-             "其中一次运行只有 {} % 的尝试成功", finding_type::few_grants},
-    sentence{"table_unserved_mark", "{} ({} unserved)", "{}（{} 个未获服务）"},
-    sentence{"table_unserved_note",
-             "Unserved clients never got the lock, so the latency of their row is not ranked",
-             "未获服务的客户端始终未获得锁，因此该行的延迟不参与排名"},
-    sentence{"table_grants_beside", " (grants: {})", "（成功者：{}）"},
-    sentence{"short_grants_beside",
-             "A percentile at the timeout has that of the grants in parentheses",
-             "达到超时的百分位数后，括号内是成功获取的同一百分位数"},
-    sentence{"chart_bounds",
-             "A hollow point with an arrow is a lower bound: the percentile is among "
- "attempts that failed",
-             "带箭头的空心点是下界：该百分位数落在失败的尝试中"},
-    sentence{"table_failures_at", "Attempts fail at {}: {}", "{} 时有尝试失败：{}"},
-    sentence{"table_failures", "Attempts fail at this rate: {}", "该速率下有尝试失败：{}"},
-    sentence{"table_success_of", "{} has a success rate of {}", "{} 的获取成功率为 {}"},
-    sentence{"table_same_kind", "{} (similar: {})", "{}（类似：{}）"},
-    sentence{"verdict_held_but", "exclusion held, but {}", "互斥保持，但{}"},
-    sentence{"verdict_fact_held", "{}; exclusion held", "{}；互斥保持"},
-    sentence{"verdict_fact_first", "{} ({})", "{}（{}）"},
-    sentence{"verdict_held_and", "exclusion held; {}", "互斥保持；{}"},
-    sentence{"class_none", "no guarantee", "无安全保证"},
-    sentence{"class_best-effort",
-             "best effort: a pause or a failover can break it",
-             "尽力而为：停顿或故障转移可使其失效"},
-    sentence{"class_session", "safe while its session lasts", "会话存续期间安全"},
-    sentence{"class_lease+token", "safe if the resource checks its token", "资源校验令牌时安全"},
-    sentence{"class_transaction", "safe within its transaction", "在事务内安全"},
-    sentence{"table_classes", "Safety classes: {}", "安全等级：{}"},
-    sentence{"table_best", "{} with {}", "{}，{}"},
-    sentence{"table_at_success", "{} at a success rate of {}", "{}（获取成功率 {}）"},
-    sentence{"table_failed_label", "{} (broken)", "{}（失效）"},
-    sentence{"table_level", "{} with {}, level with {}", "{}，{}，与 {} 相当"},
-    sentence{"table_peak", "Highest TPS on many keys", "多键 TPS 最高"},
-    sentence{"table_latency", "Lowest p50 with 1 client", "单客户端 p50 最低"},
-    sentence{"table_even", "Even wait times on a hot key: {}", "热点键等待均匀：{}"},
-    sentence{"table_throughput", "Highest TPS", "TPS 最高"},
-    sentence{"table_wait", "Lowest p99 latency", "p99 延迟最低"},
-    sentence{"table_throughput_at", "Highest TPS at {}", "{} 时 TPS 最高"},
-    sentence{"table_wait_at", "Lowest p99 latency at {}", "{} 时 p99 延迟最低"},
-    sentence{"table_throughput_in", "Highest TPS in {}", "TPS 最高（{}）"},
-    sentence{"table_wait_in", "Lowest p99 latency in {}", "p99 延迟最低（{}）"},
-    sentence{"table_by_class", "{}, by safety class: {}", "{}（按安全等级）：{}"},
-    sentence{"table_of_class", "{} ({})", "{}（{}）"},
-    sentence{"table_may_be_faster", "{}, but {} may be faster", "{}，但 {} 可能更快"},
-    sentence{"table_class_limits", "What breaks each class: {}", "各等级的失效条件：{}"},
-    sentence{"breaks_best-effort", "a paused holder or a failover", "持有者停顿或故障转移"},
-    sentence{"breaks_session", "a holder that works on after its session ends",
-             "持有者在会话结束后继续工作"},
-    sentence{"breaks_lease+token", "a paused holder, unless the resource checks its token",
-             "持有者停顿，除非资源校验其令牌"},
-    sentence{"breaks_transaction", "work outside the transaction", "事务之外的操作"},
-    sentence{"table_bounds_order", "Such a row may belong higher up", "这样的行实际可能更靠前"},
-    sentence{"table_medians_at_most", "each value is the median of up to {} runs",
-             "每个值为至多 {} 次运行的中位数"},
-    sentence{"table_unguaranteed", "{}: {}, but {}", "{}：{}，但{}"},
-    sentence{"table_faster", "{} reached {}, but {}", "{} 达到 {}，但{}"},
-    sentence{"table_no_guarantee", "it has no safety guarantee", "它没有安全保证"},
-    sentence{"table_no_class", "it declares no safety class", "它未声明安全等级"},
-    sentence{"table_not_tested", "its mutual exclusion was not tested", "其互斥性未经检验"},
-    sentence{"table_held", "No safety violation was observed", "未观察到安全性违例"},
-    sentence{"table_sweep_title", "Locks by {}", "不同 {} 下的锁"},
-    sentence{"table_hot_key", "Lowest p99 on a hot key", "热点键 p99 最低"},
-    sentence{"table_recovery", "Fastest recovery", "恢复最快"},
-    sentence{"table_recovery_in", "Fastest recovery in {}", "恢复最快（{}）"},
-    sentence{"table_no_guarantee_label", "{} (no guarantee)", "{}（无安全保证）"},
-    sentence{"table_no_class_label", "{} (safety undeclared)", "{}（未声明安全等级）"},
-    sentence{"table_not_tested_label", "{} (not tested)", "{}（未检验）"},
-    sentence{"short_level", "{}, level with {}", "{}，与 {} 相当"},
-    sentence{"short_level_many", "{}, level with {} others", "{}，与另 {} 个相当"},
-    sentence{"short_but_fails", "{}; the success rate of {} is {}", "{}；{} 的获取成功率为 {}"},
-    sentence{"short_tie", "a tie of {} locks", "{} 个不相上下的锁"},
-    sentence{"short_fact_then", "{}; {}", "{}；{}"},
-    sentence{"short_no_contention", "Nothing contended; {}", "没有发生竞争；{}"},
-    sentence{"short_then", "{}, then {}", "{}，其次是 {}"},
-    sentence{"short_with_class", "{}; with a safety class, {}",
-             "{}；有安全等级的锁中是 {}"},
-    sentence{"short_one_held", "the lock held", "该锁保持互斥"},
-    sentence{"short_both_held", "both locks held", "两个锁都保持互斥"},
-    sentence{"short_all_held", "all {} locks held", "{} 个锁全部保持互斥"},
-    sentence{"short_some_held", "{} of {} locks are known to have held",
-             "已知 {}/{} 个锁保持互斥"},
-    sentence{"short_none_held", "it is unknown whether mutual exclusion holds",
-             "是否保持互斥未知"},
-    sentence{"short_busy", "This machine was busy, so some locks may be faster than shown",
-             "本机繁忙，部分锁可能比所示更快"},
-    sentence{"short_generator",
-             "lockmark was the limit, so some locks may be faster than shown",
-             "lockmark 自身成为瓶颈，部分锁的实际性能可能更好"},
-    sentence{"short_low_peak", "Some results are only bounds, so those locks may be faster",
-             "部分结果仅为界限，这些锁可能更快"},
-    sentence{"short_see_verbose", "{} See --verbose", "{}详见 --verbose"},
-    sentence{"short_findings", "Other findings: {}", "其他问题：{} 项"},
-    sentence{"short_answers", "See --verbose for {} more answers",
-             "另有 {} 条结论，见 --verbose"},
-    sentence{"short_rows", "See --verbose for {} more rows", "另有 {} 行，见 --verbose"},
-    sentence{"short_columns", "See --wide for the columns that did not fit ({})",
-             "另有 {} 列，见 --wide"},
-    sentence{"load_best_clients",
-             "the best number of clients for each lock",
-             "每种锁各自的最佳客户端数"},
-    sentence{"peak_trial_failed",
-             "with {} clients, only {} of the attempts succeeded",
-             "客户端数为 {} 时，仅 {} 的尝试成功"},
-    sentence{"peak_load_thread",
-             "a load thread was {} % busy, and the server was not seen to be saturated",
-             "一个压测线程的繁忙度为 {} %，且未观察到服务器饱和",
-             finding_type::low_peak},
-    sentence{"peak_scarce_cores",
-             "lockmark used {} % of the cores while other threads waited for one",
-             "其他线程等待 CPU 时，lockmark 占用了 {} % 的核心",
-             finding_type::low_peak},
-    sentence{"peak_client_queues",
-             "clients spent {} % of their time waiting for keys or connections",
-             "客户端有 {} % 的时间在等待键或连接",
-             finding_type::low_peak},
-    sentence{"table_pipelined",
-             "P: pipelined",
-             "P：流水线发送"},
-    sentence{"table_synced",
-             "D: synced to disk",
-             "D：同步到磁盘"},
-    sentence{"mark_reimplemented",
-             "* reimplemented",
-             "* 重新实现"},
-    sentence{"table_pipelined_rows",
-             "pipelined: {}",
-             "流水线发送：{}"},
-    sentence{"table_synced_rows",
-             "synced to disk: {}",
-             "同步到磁盘：{}"},
-    sentence{"peak_still_rising",
-             "more than {} clients may give more TPS; try --scenarios peak{} --sweep clients=...",
-             "多于 {} 个客户端可能得到更高的 TPS；可使用 --scenarios pe"
-             "ak{} --sweep clients=...",
-             finding_type::low_peak},
-    sentence{"peak_external_client",
-             "the server was not seen to be saturated, so the external client may have been the "
-             "limit or still warming up",
-             "未观察到服务器饱和，外部客户端可能是瓶颈或仍在预热",
-             finding_type::low_peak},
-    sentence{"short_bound_peak",
-             ">=: the server may do more",
-             ">=：服务器可能更快"},
-    sentence{"short_reimplemented", "* lockmark's reimplementation, not the original library",
-             "* lockmark 的重新实现，并非原始代码"},
-    sentence{"short_success", "Lowest success rate: {} ({})",
-             "最低获取成功率：{}（{}）"},
-    sentence{"short_starved", "Some clients starved: {}", "有客户端饥饿：{}"},
-    sentence{"short_partly_checked", "Safety was only partly checked: {}",
-             "安全性只检查了一部分：{}"},
-    sentence{"short_few_samples", "Fewer samples than planned: {}", "样本少于计划：{}"},
-    sentence{"page_answers", "See Findings for {} more answers",
-             "另有 {} 条，见“详细结论”"},
-    sentence{"page_bars",
-             "Bars show the median run, and whiskers show the range of the runs",
-             "条形为各次运行的中位数，须线为最低与最高值"},
-    sentence{"sweep_success_by", "success rate by {}", "各 {} 下的获取成功率"},
-    sentence{"sweep_tps_by", "TPS by {}", "不同 {} 下的 TPS"},
-    sentence{"limits_none_meets", "no lock meets the requirements", "没有锁满足要求"},
-    sentence{"limits_none_known", "no lock is known to meet the requirements",
-             "尚未确认有锁满足要求"},
-    sentence{"sweep_verdicts", "Verdicts for {}", "{} 的判定"},
-    sentence{"sweep_answer", "{}, {}: {}", "{}，{}：{}"},
-    sentence{"sweep_and", "{} and {}", "{} 和 {}"},
-    sentence{"sweep_word_at", "{} at {}", "{}（{}）"},
-    sentence{"sweep_meets", "{} meets the requirements", "{} 满足要求"},
-    sentence{"sweep_meet", "{} meet the requirements", "{} 满足要求"},
-    sentence{"sweep_all_meet", "all values ({}) meet the requirements", "所有取值（{}）都满足要求"},
-    sentence{"sweep_reserved", "{} (with reservations)", "{}（有保留）"},
-    sentence{"sweep_some_reserved", "{} ({} with reservations)", "{}（{} 有保留）"},
-    sentence{"sweep_none_meets", "none of the values meets the requirements", "没有取值满足要求"},
-    sentence{"sweep_none_known", "no value is known to meet the requirements",
-             "尚未确认有取值满足要求"},
-    sentence{"sweep_does_not", "{} does not ({})", "{} 不满足（{}）"},
-    sentence{"sweep_do_not", "{} do not ({})", "{} 不满足（{}）"},
-    sentence{"sweep_failed", "{} did not pass ({})", "{} 不满足（{}）"},
-    sentence{"sweep_cannot_tell", "cannot tell for {}, because {}", "{} 无法判断，因为{}"},
-    sentence{"sweep_first_run", "first run: {}", "第一次运行：{}"},
-    sentence{"sweep_not_run", "no run was made", "未进行任何运行"},
-    sentence{"sweep_runs_missing",
-             "only {} of {} runs took place",
-             "只进行了 {} 次运行，计划 {} 次"},
-    sentence{"sweep_open_unfinished", "not all runs finished", "运行未全部完成"},
-    sentence{"sweep_open_invalid", "a run is INVALID", "有运行无效"},
-    sentence{"sweep_open_metric", "a limit's metric had too few samples", "限制条件的指标样本不足"},
-    sentence{"sweep_open_error", "there was an error", "出现了错误"},
-    sentence{"sweep_open_limit", "a limit is UNDECIDED", "有限制条件未定"},
-    sentence{"table_connections", "connections: {}", "连接模式：{}"},
-    sentence{"table_connections_in", "connections for {}: {}", "连接模式（{}）：{}"},
-    sentence{"table_servers", "servers: {}", "服务器：{}"},
-    sentence{"table_medians",
-             "each value is the median of {} runs",
-             "每个值为 {} 次运行的中位数"},
-    sentence{"load_one_client", "1 client", "1 个客户端"},
-    sentence{"load_clients", "{} clients", "{} 个客户端"},
-    sentence{"load_one_key", "1 key", "1 个键"},
-    sentence{"load_keys", "keys {}", "键分布 {}"},
-    sentence{"load_rate", "{} attempts/s", "每秒 {} 次尝试"},
-    sentence{"load_stages", "stages with a mean of {} attempts/s", "分阶段，平均每秒 {} 次尝试"},
-    sentence{"load_burst", "a burst of {} requests", "突发 {} 个请求"},
-    sentence{"load_operations", "operations {}", "操作 {}"},
-    sentence{"load_keys_per_attempt", "{} keys per attempt", "每次尝试 {} 个键"},
-    sentence{"load_key_order", "{} order", "顺序 {}"},
-    sentence{"load_client_stages",
-             "stages of up to {} clients",
-             "分阶段，最多 {} 个客户端"},
-    sentence{"load_max_retries",
-             "at most {} retries",
-             "最多重试 {} 次"},
-    sentence{"load_isolation", "the isolation level {}", "隔离级别 {}"},
-    sentence{"load_stock",
-             "a stock of {} for each key",
-             "每个键的库存为 {}"},
-    sentence{"table_writes",
-             "TPS counts commits on {}. Latency covers the whole operation",
-             "TPS 为 {} 上的提交数，延迟涵盖整个操作"},
-    sentence{"table_writes_columns",
-             "TPS counts commits on {}, and durability and syncing are that database's. An "
-             "operation lasts until its commit and its release have ended.",
-             "TPS 为 {} 上的提交数，持久性和落盘也指该数据库。一次操作持续到提交和释放都结束为止。"},
-    sentence{"short_full_success",
-             "Success rate: 100 % in every measured row",
-             "成功率：所有已测量的行均为 100 %"},
-    sentence{"table_summed_losses",
-             "Lost updates are the total of all runs. The verdict describes one of them.",
-             "丢失的更新是所有运行的总和，结论描述的是其中一次运行。"},
-    sentence{"table_controls",
-             "A control is expected to lose updates",
-             "对照组预期会丢失更新"},
-    sentence{"closing_control_lost_none", "For {}, {}", "{}：{}"},
-    sentence{"closing_controls",
-             "Controls, which are expected to lose updates: {}",
-             "对照组，预期会丢失更新：{}"},
-    sentence{"short_none_lost",
-             "no update was lost",
-             "没有丢失更新"},
-    sentence{"short_controls_lost",
-             "only the controls lost updates",
-             "只有对照组丢失了更新"},
-    sentence{"sweep_winner_changes",
-             "The highest TPS passes from {} to {} between {} and {}",
-             "TPS 最高者由 {} 变为 {}（{} 与 {} 之间）"},
-    sentence{"load_work", "a second connection ({})", "第二个连接（{}）"},
-    sentence{"load_trace", "a recorded trace", "回放记录的请求"},
-    sentence{"load_hold", "hold time {}", "持有 {}"},
-    sentence{"load_think", "think time {}", "思考时间 {}"},
-    sentence{"load_wait", "timeout {}", "超时 {}"},
-    sentence{"load_rtt", "added round-trip time {}", "附加往返时间 {}"},
-    sentence{"load_faults", "injected faults", "注入故障"},
-    sentence{"load_swept", "varying {}", "变量为 {}"},
-    sentence{"tps_by_lock", "TPS by lock and cluster mode: {}", "按锁与集群模式的 TPS：{}"},
-    sentence{"origin_date", "measured on {}", "测量日期 {}"},
-    sentence{"origin_cpu", "CPU: {}", "CPU：{}"},
-    sentence{"origin_lockmark", "lockmark {}", "lockmark {}"},
-    sentence{"origin_servers", "server versions: {}", "服务器版本：{}"},
-    sentence{"origin_relayed",
-             "Agents reached the servers through the coordinator, which adds latency and can limit "
-             "throughput.",
-             "代理经由协调者访问服务器，这会增加延迟，并可能限制吞吐量。"},
-    sentence{"origin_none", "none reported", "未报告"},
-    sentence{"origin_clients", "client versions: {}", "客户端版本：{}"},
-    sentence{"sheet_ranges", "ranges", "区间"},
-    sentence{"sheet_equal_columns", "Columns with the same value in every row: {}.",
-             "各行取值相同的列：{}。"},
-    sentence{"sheet_hidden_columns", "Use --wide to see the columns that did not fit: {}.",
-             "使用 --wide 查看未能显示的列：{}。"},
-    sentence{"sides_differ_in_cpu", "The CPUs differ: A has {}, and B has {}",
-             "CPU 不同：A 为 {}，B 为 {}"},
-    sentence{"sides_differ_in_servers", "The server versions differ: A has {}, and B has {}",
-             "服务器版本不同：A 为 {}，B 为 {}"},
-    sentence{"sides_differ_in_workload", "The workloads of {} differ. A: {}. B: {}",
-             "{} 的负载不同。A：{}。B：{}"},
-    sentence{"sides_better", "Better in B: {}", "B 更好：{}"},
-    sentence{"sides_worse", "Worse in B: {}", "B 更差：{}"},
-    sentence{"sides_failed", "Did not hold or was stuck in {}: {}", "在 {} 中未能互斥或卡死：{}"},
-    sentence{"sides_no_change", "No difference is clearly larger than the run-to-run variation",
-             "没有明显超出各次运行波动的差异"},
-    sentence{"sides_bounds",
-             "Some values are invalid or only bounds, so a change cannot be ruled out",
-             "部分数值无效或只是界限，因此无法排除变化"},
-    sentence{"sides_no_match", "The tables have no row in common", "两张表没有共同的行"},
-    sentence{"sides_names", "A is {}, and B is {}", "A 为 {}，B 为 {}"},
-    sentence{"sides_counts", "Metrics that clearly changed in B: {} worse, {} better",
-             "B 的明显变化：{} 项更差，{} 项更好"},
-    sentence{"sides_none_worse", "nothing is clearly worse in B", "B 没有明显更差的指标"},
-    sentence{"sides_any_failed", "In {}, a lock did not hold or was stuck",
-             "{} 中有锁未能互斥或卡死"},
-    sentence{"sides_differ", "The workloads, CPUs or servers differ, which may explain a change",
-             "负载、CPU 或服务器不同，这可能是变化的原因"},
-    sentence{"sides_largest",
-             "Changes shown: {} of {}. One with \"?\" may be chance, or compares bounds",
-             "显示了 {}/{} 项变化。带“?”的变化可能出于偶然，或仅是界限之间的比较"},
-    sentence{"sides_only_in", "Only in {}", "仅见于 {}"},
-    sentence{"sides_legend",
-             "The change is from A to B. \"?\" marks a change that may be chance: the ranges of "
-             "the runs overlap, a side has only one run, or a value is INVALID or only a bound",
-             "变化指从 A 到 B。“?”表示该变化可能出于偶然：各次运行的区间重叠、"
-             "某一方只有一次运行，或数值无效或仅为界限"},
-});
-// clang-format on
-
-std::string filled(std::string_view pattern, const std::vector<std::string>& values) {
-  std::string text;
-  for (const std::string& value : values) {
-    const auto gap = pattern.find("{}");
-    if (gap == pattern.npos) break;
-    text += pattern.substr(0, gap);
-    text += value;
-    pattern.remove_prefix(gap + 2);
+numeral formatted_number(double value, bool is_lower_bound, message_gap gap) {
+  const auto rounded = [&gap](double scaled, std::string_view usual) -> numeral {
+    if (gap.precision == ",") return {with_separators(fmt::format("{:.0f}", scaled))};
+    const std::string_view precision = gap.precision.empty() ? usual : gap.precision;
+    return {fmt::format(fmt::runtime(fmt::format("{{:{}}}", precision)), scaled)};
+  };
+  switch (gap.format) {
+    case gap_format::percent: return rounded(100 * value, ".0f");
+    case gap_format::share: return share_numeral(value);
+    case gap_format::coverage: return coverage_numeral(value);
+    case gap_format::rate:
+      return gap.precision == "," ? rate_numeral(value)
+                                  : rounded(value, value < 10 ? ".1f" : ".0f");
+    case gap_format::s: return rounded(gap.precision.empty() && value <= 0 ? 0 : value, ".1f");
+    case gap_format::ms: return rounded(value / 1e6, ".2f");
+    case gap_format::time: return rough_duration_numeral(value);
+    case gap_format::latency: {
+      const numeral n = duration_numeral(static_cast<std::int64_t>(std::clamp(value, -9e18, 9e18)));
+      return is_lower_bound ? numeral{"", "> " + n.text()} : n;
+    }
+    default: return rounded(value, ".0f");
   }
-  return text += pattern;
+}
+
+// An argument that is no number has no digits. Those after the last gap are the causes, which are
+// stored as their ids.
+std::vector<numeral> printed_arguments(const message& m, language in) {
+  const catalog_entry* const entry = entry_of(m.id);
+  const std::size_t gaps = entry == nullptr ? 0 : entry->gap_count();
+  std::vector<numeral> all;
+  for (const message::argument& a : m.arguments) {
+    const bool has_gap = all.size() < gaps;
+    if (!a.nested.empty()) {
+      all.push_back({"", has_gap ? text_of(a.nested.front(), in) : a.nested.front().id});
+    } else if (a.number && a.text.empty() && has_gap) {
+      all.push_back(formatted_number(*a.number, a.is_lower_bound, entry->gap(all.size())));
+    } else {
+      all.push_back({a.text.substr(0, a.digits), a.text.substr(a.digits)});
+    }
+  }
+  return all;
+}
+
+std::string filled_in(const message& m, const std::vector<numeral>& values, language in) {
+  const catalog_entry* const entry = entry_of(m.id);
+  if (entry == nullptr) return joined(values, &numeral::text, " ");
+  std::string_view rest = in == language::chinese ? entry->chinese : entry->english;
+  std::string text;
+  std::size_t next = 0;
+  for (auto gap = rest.find('{'); gap != rest.npos; gap = rest.find('{'), ++next) {
+    text += rest.substr(0, gap);
+    text += next < values.size() ? values[next].text() : "{}";
+    rest.remove_prefix(rest.find('}') + 1);
+  }
+  text += rest;
+  for (auto link = msg<"because">; next < m.arguments.size(); ++next) {
+    for (const message& cause : m.arguments[next].nested)
+      text = text_of(std::exchange(link, msg<"because_also">)(text, cause), in);
+  }
+  return text;
+}
+
+// "12.5 %" and "1,200" begin with a number, and "127.0.0.1" does not.
+message::argument restored_argument(const std::string& stored) {
+  const std::size_t digits = std::min(stored.find_first_not_of("0123456789.,"), stored.size());
+  std::string plain = stored.substr(0, digits);
+  std::erase(plain, ',');
+  double number = 0;
+  const auto [end, error] = std::from_chars(plain.data(), plain.data() + plain.size(), number);
+  if (error != std::errc{} || end != plain.data() + plain.size()) return {.text = stored};
+  return {.number = number, .text = stored, .digits = digits};
+}
+
+bool has_total(const catalog_entry* entry) {
+  for (std::size_t i = 0; entry != nullptr && i < entry->gap_count(); ++i) {
+    if (entry->gap(i).format == gap_format::total) return true;
+  }
+  return false;
 }
 
 }  // namespace
 
+std::span<const catalog_entry> message_catalog() {
+  static const std::vector<catalog_entry> by_id = [] {
+    std::vector<catalog_entry> all;
+    for (const auto subject : std::initializer_list<std::span<const catalog_entry>>{
+             bottleneck_catalog, comparison_catalog, report_catalog, safety_catalog, table_catalog,
+             validity_catalog, verdict_catalog}) {
+      all.insert(all.end(), subject.begin(), subject.end());
+    }
+    std::ranges::sort(all, {}, &catalog_entry::id);
+    return all;
+  }();
+  return by_id;
+}
+
+void arg::append(message& to, double value) {
+  to.arguments.push_back({.number = value});
+}
+
+void arg::append(message& to, latency value) {
+  to.arguments.push_back({.number = value.value, .is_lower_bound = value.is_lower_bound});
+}
+
+void arg::append(message& to, text value) {
+  const bool is_plain = value.value.id.empty() && value.value.arguments.size() == 1;
+  to.arguments.push_back(is_plain ? value.value.arguments.front()
+                                  : message::argument{.nested = {std::move(value.value)}});
+}
+
+message message_without_arguments(std::string_view id) {
+  message made;
+  made.id = id;
+  made.arguments.clear();
+  return made;
+}
+
+bool message::argument::operator==(const message::argument&) const = default;
+bool message::operator==(const message&) const = default;
+
+message::message() : arguments(1) {}
+message::message(std::string text) : arguments{{.text = std::move(text)}} {}
+message::message(const char* text) : message(std::string(text)) {}
+
 finding_type message::type() const {
-  const auto found = std::ranges::find(sentences, id, &sentence::id);
-  return found == sentences.end() ? finding_type::other : found->type;
+  const catalog_entry* const entry = entry_of(id);
+  return entry == nullptr ? finding_type::other : entry->type;
+}
+
+void message::add_cause(message cause) {
+  arguments.push_back({.nested = {std::move(cause)}});
 }
 
 bool has_finding(const std::vector<message>& all, finding_type t) {
@@ -1354,25 +168,63 @@ void erase_findings(std::vector<message>& all, finding_type t) {
 }
 
 std::string text_of(const message& m, language in) {
-  const auto found = std::ranges::find(sentences, m.id, &sentence::id);
-  if (found == sentences.end()) return joined(m.values, {}, " ");
-  const std::string_view pattern = in == language::chinese ? found->chinese : found->english;
-  std::string text = filled(pattern, m.values);
-  // Values beyond the gaps are the ids of the clauses that give the sentence's causes.
-  const char* link = "because";
-  for (auto n = static_cast<std::size_t>(std::ranges::count(pattern, '{')); n < m.values.size();
-       ++n) {
-    if (std::ranges::count(sentences, m.values[n], &sentence::id) == 0) continue;
-    text =
-        text_of({std::exchange(link, "because_also"), {text, text_of({m.values[n], {}}, in)}}, in);
-  }
-  return text;
+  return filled_in(m, printed_arguments(m, in), in);
 }
 
 std::vector<std::string> texts_of(const std::vector<message>& all, language in) {
   std::vector<std::string> texts;
   for (const message& m : all) texts.push_back(text_of(m, in));
   return texts;
+}
+
+std::vector<std::string> stored_values(const message& m) {
+  std::vector<std::string> values;
+  for (const numeral& n : printed_arguments(m, language::english)) values.push_back(n.text());
+  return values;
+}
+
+message restored_message(std::string_view id, const std::vector<std::string>& values) {
+  message m = message_without_arguments(id);
+  const catalog_entry* const entry = entry_of(id);
+  for (const std::string& value : values) {
+    const bool is_cause =
+        entry != nullptr && m.arguments.size() >= entry->gap_count() && entry_of(value) != nullptr;
+    if (is_cause) {
+      m.add_cause(message_without_arguments(value));
+    } else {
+      m.arguments.push_back(id.empty() ? message::argument{.text = value}
+                                       : restored_argument(value));
+    }
+  }
+  return m;
+}
+
+bool message_range::extend(const message& m) {
+  if (m.id != lowest_.id) return false;
+  // "20–129 of 20–129" would not say which count belongs to which total.
+  const bool needs_same_numbers = has_total(entry_of(m.id));
+  const auto is_alike = [needs_same_numbers](const numeral& a, const numeral& b) {
+    return a.unit == b.unit &&
+           (needs_same_numbers ? a.digits == b.digits : a.digits.empty() == b.digits.empty());
+  };
+  if (!std::ranges::equal(printed_arguments(lowest_, language::english),
+                          printed_arguments(m, language::english), is_alike))
+    return false;
+  for (std::size_t i = 0; i < m.arguments.size(); ++i) {
+    const message::argument& next = m.arguments[i];
+    if (next.number < lowest_.arguments[i].number) lowest_.arguments[i] = next;
+    if (next.number > highest_.arguments[i].number) highest_.arguments[i] = next;
+  }
+  return true;
+}
+
+std::string message_range::text(language in) const {
+  const std::vector<numeral> lowest = printed_arguments(lowest_, in);
+  std::vector<numeral> values = printed_arguments(highest_, in);
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (lowest[i].digits != values[i].digits) values[i].digits.insert(0, lowest[i].digits + "–");
+  }
+  return filled_in(highest_, values, in);
 }
 
 }  // namespace lockmark

@@ -1,8 +1,11 @@
-// Sentences about a run, stored as an id and values, and put into words where they are shown.
+// A sentence about a run, kept as an id and typed arguments until it is printed or stored.
+// Messages are made with `msg<"id">(arguments...)`; see pattern.hpp.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/base/messages/finding_type.hpp"
@@ -12,20 +15,31 @@ namespace lockmark {
 enum class language : std::uint8_t { english, chinese };
 
 struct message {
-  message() : message("") {}
-  // A sentence that exists in one language only, such as an error's.
-  message(std::string sentence) : values{std::move(sentence)} {}
-  message(const char* sentence) : values{sentence} {}
-  // `its_id` is of the table in messages.cpp; the values fill the gaps of its sentence, in order.
-  message(std::string its_id, std::vector<std::string> its_values)
-      : id(std::move(its_id)), values(std::move(its_values)) {}
+  // A number, a text or a nested message.
+  struct argument {
+    std::optional<double> number{};
+    bool is_lower_bound = false;
+    // A number has a text only if it was read from a stored result. It is printed as it was stored.
+    std::string text{};
+    std::size_t digits = 0;         // the length of the number at the start of `text`
+    std::vector<message> nested{};  // at most one
 
-  std::string id{};  // empty: the only value is the whole sentence
-  std::vector<std::string> values;
+    bool operator==(const argument& other) const;
+  };
+
+  message();
+  // A sentence that exists in one language only, such as an error's.
+  message(std::string text);
+  message(const char* text);
+
+  std::string id{};  // empty: the only argument is the whole sentence
+  std::vector<argument> arguments;
 
   finding_type type() const;
   bool is(finding_type t) const { return type() == t; }
-  bool operator==(const message&) const = default;
+  // Appends "because" and the cause. REQUIRES: the cause has no arguments.
+  void add_cause(message cause);
+  bool operator==(const message& other) const;
 };
 
 bool has_finding(const std::vector<message>& all, finding_type t);
@@ -34,5 +48,25 @@ void erase_findings(std::vector<message>& all, finding_type t);
 // A clause without a full stop. Of an unknown id, which a newer lockmark has written: the values.
 std::string text_of(const message& m, language in = language::english);
 std::vector<std::string> texts_of(const std::vector<message>& all, language in = language::english);
+
+// A message is stored as its id and these values.
+std::vector<std::string> stored_values(const message& m);
+// For the readers of stored formats. The id may be unknown, and the values need not fit it.
+message restored_message(std::string_view id, const std::vector<std::string>& values);
+
+// Repeats of a message that differ only in their numbers.
+class message_range {
+ public:
+  explicit message_range(const message& first) : lowest_(first), highest_(first) {}
+
+  // Returns false, and changes nothing, if `m` is not such a repeat.
+  bool extend(const message& m);
+  // "the hypervisor took 3.1–12.0 % of the CPU time"
+  std::string text(language in) const;
+
+ private:
+  message lowest_;
+  message highest_;
+};
 
 }  // namespace lockmark

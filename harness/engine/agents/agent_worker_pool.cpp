@@ -6,6 +6,7 @@
 
 #include "harness/analysis/result.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/engine/agents/assignment_writer.hpp"
 #include "harness/engine/participants/deaths.hpp"
 
@@ -349,16 +350,13 @@ void agent_worker_pool::tell(run::result& r) const {
           "agent {} was lost with {} of {} participants; the run continued, but has no further "
           "data from those participants",
           facts.name, host.participants.size(), members_.size());
-      r.shortfalls.push_back(
-          {"agent_lost",
-           {facts.name, facts.host, fmt::format("{:.1f}", std::max(0.0, lost.at_s)),
-            std::to_string(host.participants.size()), std::to_string(members_.size())}});
+      r.shortfalls.push_back(msg<"agent_lost">(facts.name, facts.host,
+                                               arg::seconds(std::max(0.0, lost.at_s)),
+                                               host.participants.size(), members_.size()));
       r.marks.push_back(std::move(lost));
     }
     if (host.late_ns > 0) {
-      r.self.late_hosts =
-          message{"late_host",
-                  {facts.name, fmt::format("{:.2f}", static_cast<double>(host.late_ns) / 1e6)}};
+      r.self.late_hosts = msg<"late_host">(facts.name, arg::ns(host.late_ns));
     }
     r.hosts.push_back(std::move(host));
   }

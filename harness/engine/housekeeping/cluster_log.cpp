@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "harness/base/messages/catalog_safety.hpp"
+
 namespace lockmark::housekeeping {
 
 void cluster_log::add(const cluster_status& status, time_point began, time_point ended) {
@@ -10,16 +12,20 @@ void cluster_log::add(const cluster_status& status, time_point began, time_point
     if (is_split_) break;
     const auto known = primaries_.find(part);
     if (known != primaries_.end() && known->second.server != server) {
-      message what{part.empty() ? "failover" : "failover_of_part", {known->second.server, server}};
-      if (!part.empty()) what.values.push_back(part);
-      record({"failover", std::move(what), known->second.at, ended});
+      const std::string& old = known->second.server;
+      message what =
+          part.empty() ? msg<"failover">(old, server) : msg<"failover_of_part">(old, server, part);
+      record({"failover", std::move(what), known->second.at, ended, old, server});
     }
     primaries_[part] = {server, began};
   }
   if (is_split_) split_reason_ = status.reason;
   if (status.is != cluster_status::defect::none && reported_defects_.insert(status.reason).second) {
-    const std::string kind = is_split_ ? "split_target" : "read_only";
-    record({kind, {kind, {status.reason}}, std::min(inspected_at_, began), ended});
+    record({.kind = is_split_ ? "split_target" : "read_only",
+            .what = (is_split_ ? msg<"split_target"> : msg<"read_only">)(status.reason),
+            .after = std::min(inspected_at_, began),
+            .before = ended,
+            .reason = status.reason});
   }
   inspected_at_ = began;
 }

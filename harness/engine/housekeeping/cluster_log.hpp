@@ -18,6 +18,10 @@ struct cluster_change {
   // The change happened between these two times.
   time_point after{};
   time_point before{};
+  // The servers of a failover, or why the target is split or read-only.
+  std::string old_primary{};
+  std::string new_primary{};
+  std::string reason{};
 };
 
 class cluster_log {

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/base/process/interrupts.hpp"
 #include "harness/engine/housekeeping/limits.hpp"
 #include "harness/engine/housekeeping/survey.hpp"
@@ -137,7 +138,8 @@ task<std::optional<removed_data>> housekeeper::take_removal() {
   end_turn();
   const time_point after = std::exchange(lapsed_after_, std::nullopt).value_or(time_point{});
   if (found == removal::none) co_return std::nullopt;
-  const message what{found == removal::certain ? "data_removed" : "data_maybe_removed", {}};
+  const message what =
+      found == removal::certain ? msg<"data_removed">() : msg<"data_maybe_removed">();
   co_return removed_data{.what = what, .after = after};
 }
 

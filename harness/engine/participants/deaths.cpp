@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/analysis/result.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/base/process/process.hpp"
 
 namespace lockmark::run {
@@ -33,10 +34,9 @@ void mark_deaths(result& r, std::span<const death> deaths, std::size_t participa
         "second of measurements was lost",
         d.participant, participants, d.machine.empty() ? "" : fmt::format(" ({})", d.machine),
         describe_status(d.wait_status));
-    r.shortfalls.push_back({"participant_died",
-                            {fmt::to_string(d.participant),
-                             d.machine.empty() ? "this host" : d.machine,
-                             fmt::format("{:.1f}", std::max(0.0, m.at_s))}});
+    r.shortfalls.push_back(msg<"participant_died">(d.participant,
+                                                   d.machine.empty() ? "this host" : d.machine,
+                                                   arg::seconds(std::max(0.0, m.at_s))));
     r.marks.push_back(std::move(m));
   }
   std::ranges::stable_sort(r.marks, {}, &mark::at_s);

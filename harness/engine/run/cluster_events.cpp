@@ -9,6 +9,7 @@
 
 #include "harness/api/external_session.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/job/faults/kind.hpp"
 
 namespace lockmark::run {
@@ -71,9 +72,8 @@ bool begins_a_split(const housekeeping::cluster_change& change,
 }
 
 message failover_as_cause(const result& r, const housekeeping::cluster_change& change) {
-  return {"cause_failover",
-          {fmt::format("{:.1f}", seconds_into_window(r, change.before)), change.what.values.at(0),
-           change.what.values.at(1)}};
+  return msg<"cause_failover">(arg::seconds(seconds_into_window(r, change.before)),
+                               change.old_primary, change.new_primary);
 }
 
 bool has_split(const std::vector<housekeeping::cluster_change>& changes) {
@@ -85,7 +85,7 @@ std::optional<message> cause_of_violations(
   if (r.violations() == 0) return std::nullopt;
   const std::optional<time_point> first = first_overlap(r);
   // A balancer may send few connections to its second server, so a split can be noticed late.
-  if (has_split(changes)) return message{"cause_split", {}};
+  if (has_split(changes)) return msg<"cause_split">();
   if (std::ranges::any_of(r.faults, [](const fault_finding& f) { return f.violations > 0; })) {
     return std::nullopt;
   }
@@ -98,7 +98,7 @@ std::optional<message> cause_of_violations(
     return failover_as_cause(r, change);
   }
   if (r.cluster.unproven.empty() || !r.job.faults.empty()) return std::nullopt;
-  return message{"cause_unproven", {r.cluster.unproven}};
+  return msg<"cause_unproven">(r.cluster.unproven);
 }
 
 // A balancer can switch to another server and back between two inspections. A client that
@@ -176,18 +176,19 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
   if (unplanned.empty() || (!is_still_split && !has_split(unplanned))) return;
   // That message blames the client for locks that another server has.
   erase_findings(r.shortfalls, finding_type::locks_not_held);
-  r.shortfalls.push_back({"split_results", {}});
+  r.shortfalls.push_back(msg<"split_results">());
 }
 
 void add_resource_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
                           const std::vector<faults::infliction>& injected, bool is_still_split) {
   std::vector<housekeeping::cluster_change> named = changes;
   for (housekeeping::cluster_change& change : named) {
-    std::vector<std::string>& values = change.what.values;
     if (change.kind == "failover") {
-      change.what = {"failover_of_part", {values.at(0), values.at(1), "resource.target"}};
+      change.what =
+          msg<"failover_of_part">(change.old_primary, change.new_primary, "resource.target");
     } else {
-      change.what = {change.kind == "read_only" ? "resource_read_only" : "resource_split", values};
+      change.what = (change.kind == "read_only" ? msg<"resource_read_only">
+                                                : msg<"resource_split">)(change.reason);
     }
   }
   // Of the job's faults, only a user's command can reach these servers.
@@ -201,8 +202,8 @@ void add_resource_changes(result& r, const std::vector<housekeeping::cluster_cha
   const auto failover =
       std::ranges::find(unplanned, "failover", &housekeeping::cluster_change::kind);
   if (is_still_split || has_split(unplanned)) {
-    r.shortfalls.push_back({"resource_split_results", {}});
-    if (needs_cause) r.cluster.cause = message{"cause_resource_split", {}};
+    r.shortfalls.push_back(msg<"resource_split_results">());
+    if (needs_cause) r.cluster.cause = msg<"cause_resource_split">();
   } else if (needs_cause && failover != unplanned.end()) {
     r.cluster.cause = failover_as_cause(r, *failover);
   }

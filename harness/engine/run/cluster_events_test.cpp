@@ -11,7 +11,11 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 housekeeping::cluster_change change_of_kind(const std::string& kind) {
-  return {.kind = kind, .what = {kind, {"first", "second"}}};
+  return {.kind = kind,
+          .what = restored_message(kind, {"first", "second"}),
+          .old_primary = "first",
+          .new_primary = "second",
+          .reason = "first"};
 }
 
 result complete_result() {

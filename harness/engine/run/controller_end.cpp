@@ -9,6 +9,8 @@
 #include "harness/analysis/diagnosis/shortfalls.hpp"
 #include "harness/analysis/diagnosis/writes.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/base/stats/littles_law.hpp"
 #include "harness/engine/housekeeping/survey.hpp"
 #include "harness/engine/load/batching.hpp"
@@ -75,8 +77,7 @@ void count_backlog(stage_meter& meter, const result& r) {
 void end_with_burst(result& r) {
   const bool lost_some_on_purpose = !r.job.faults.empty() && r.absent_share > 0;
   if (r.attempts() < r.job.burst && !lost_some_on_purpose) {
-    return r.shortfalls.push_back(
-        {"burst_unfinished", {fmt::to_string(r.attempts()), fmt::to_string(r.job.burst)}});
+    return r.shortfalls.push_back(msg<"burst_unfinished">(r.attempts(), r.job.burst));
   }
   findings& found = r.found;
   if (found.coverage.is_partial() || found.last_end_ns <= r.window_start_ns) return;
@@ -328,7 +329,7 @@ void run_controller::draw_conclusions(result& r) {
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
                           window_, r.server_is);
   if (r.faults.size() < faults_.all().size()) {
-    r.shortfalls.push_back({"fault_unchecked", {faults_.all()[r.faults.size()].kind}});
+    r.shortfalls.push_back(msg<"fault_unchecked">(faults_.all()[r.faults.size()].kind));
   }
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
   if (guard_replay_) r.found.guard = guard_replay_->counts();

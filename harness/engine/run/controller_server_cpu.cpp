@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/engine/run/controller.hpp"
 
 namespace lockmark::run {
@@ -109,12 +110,12 @@ server_cpu run_controller::find_server_cpu(const result& r) const {
             .idle_error = error_in_longest_period(did),
             .unread_nodes = did.nodes - std::min<std::uint64_t>(did.nodes, did.cpu.size())};
   }
-  if (!job_.faults.empty()) return {.why_unknown = {{"cpu_faults", {}}}};
+  if (!job_.faults.empty()) return {.why_unknown = msg<"cpu_faults">()};
   const auto has_idle_cost = [this](const node_cpu& n) { return idle_cores_.contains(n.name); };
   if (seen.load.nodes.empty() || r.how == ending::server_lost ||
       !std::ranges::all_of(seen.load.nodes, has_idle_cost)) {
     const bool has_source = !idle_cores_.empty() || !seen.load.nodes.empty();
-    return {.why_unknown = {{has_source ? "cpu_not_counted" : "cpu_not_reported", {}}}};
+    return {.why_unknown = has_source ? msg<"cpu_not_counted">() : msg<"cpu_not_reported">()};
   }
   seen.idle = idle_cores_;
   double cores = 0;

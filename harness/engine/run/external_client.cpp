@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/api/external_session.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/engine/load/batching.hpp"
 #include "harness/job/job_keys.hpp"
 
@@ -39,7 +40,7 @@ void check_that_grants_were_requested(result& r) {
   const stats::histogram& service = r.totals[series::service];
   const std::int64_t median_ns = service.value_at_quantile(0.5);
   if (!service.empty() && median_ns < shortest_round_trip_ns) {
-    r.shortfalls.push_back({"grants_without_requests", {fmt::to_string(median_ns)}});
+    r.shortfalls.push_back(msg<"grants_without_requests">(median_ns));
   } else if (is_counted) {
     r.preflight.push_back(fmt::format(
         "the server counted only {} commands for {} grants, so most acquires sent no request; "

@@ -13,6 +13,7 @@
 #include "harness/analysis/diagnosis/standby.hpp"
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
 #include "harness/analysis/diagnosis/writes.hpp"
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/base/stats/stationarity.hpp"
 #include "harness/engine/run/client_demand.hpp"
 #include "harness/engine/run/external_client.hpp"
@@ -214,33 +215,31 @@ std::optional<message> few_took_most(const result& r) {
   std::ranges::sort(grants, std::greater{});
   const auto took =
       static_cast<double>(std::accumulate(grants.begin(), grants.begin() + few, 0ULL));
-  return message{
-      "few_took_most",
-      {fmt::format("{:.0f}", n), fmt::format("{}", few), fmt::format("{:.0f}", 100 * took / all)}};
+  return msg<"few_took_most">(grants.size(), few,
+                              arg::share(std::nearbyint(100 * took / all) / 100));
 }
 
 }  // namespace
 
 std::optional<message> result::untested() const {
   if (violations() > 0) return std::nullopt;
-  if (!answered()) return message{"untested_nothing", {nothing_measured(*this)}};
+  if (!answered()) return msg<"untested_nothing">(nothing_measured(*this));
   if (auto reason = why_writes_untested(*this)) return reason;
   if (found.chances > 0) return std::nullopt;
-  const auto because = [](std::string id) { return message{"untested_" + id, {}}; };
-  if (lock_has.has(feature::optimistic)) return because("no_conflict");
-  if (job.clients_in_all() == 1) return because("one_client");
-  if (holders == 0) return because("shared");
+  if (lock_has.has(feature::optimistic)) return msg<"untested_no_conflict">();
+  if (job.clients_in_all() == 1) return msg<"untested_one_client">();
+  if (holders == 0) return msg<"untested_shared">();
   const std::vector<config::operation> mix = config::operations_of(job);
   if (job.has_private_keys()) {
-    return because(mix.front().keys.kind == config::key_choice::shape::own ? "own_keys"
-                                                                           : "unique_keys");
+    return mix.front().keys.kind == config::key_choice::shape::own ? msg<"untested_own_keys">()
+                                                                   : msg<"untested_unique_keys">();
   }
-  if (grants_in_all == 0) return because("no_grant");
+  if (grants_in_all == 0) return msg<"untested_no_grant">();
   const bool never_holds =
       found.lasting_holds == 0 &&
       std::ranges::all_of(mix, &config::distribution::always_zero, &config::operation::hold);
-  if (found.coverage.is_partial() && !never_holds) return because("overload");
-  return because(found.lasting_holds == 0 ? "no_hold" : "no_meeting");
+  if (found.coverage.is_partial() && !never_holds) return msg<"untested_overload">();
+  return found.lasting_holds == 0 ? msg<"untested_no_hold">() : msg<"untested_no_meeting">();
 }
 
 stability stability_of(const std::vector<timeline_point>& timeline) {
@@ -267,9 +266,7 @@ std::vector<message> result::starvation() const {
   if (job.is_standby() || job.burst > 0) return all;  // each client makes about one attempt
   if (how == ending::interrupted && found.grants == 0) return all;
   if (found.clients.never_granted > 0) {
-    all.push_back({"never_granted",
-                   {fmt::format("{}", found.clients.attempted),
-                    fmt::format("{}", found.clients.never_granted)}});
+    all.push_back(msg<"never_granted">(found.clients.attempted, found.clients.never_granted));
   }
   if (auto few = few_took_most(*this)) all.push_back(std::move(*few));
   return all;

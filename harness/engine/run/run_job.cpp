@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "harness/analysis/diagnosis/freezes.hpp"
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/engine/load/thread_worker_pool.hpp"
 #include "harness/engine/run/controller.hpp"
 #include "harness/engine/run/guarding.hpp"
@@ -31,7 +32,7 @@ worker_setup worker_setup_for(const setup& s, const workload& what, const window
 // A client's processes may have loaded the file before or after it changed.
 void check_client_files(const setup& s, result& r) {
   const std::string file = s.changed_client_file ? s.changed_client_file() : "";
-  if (!file.empty()) r.shortfalls.push_back({"client_changed", {file}});
+  if (!file.empty()) r.shortfalls.push_back(msg<"client_changed">(file));
 }
 
 }  // namespace

@@ -1,11 +1,10 @@
 #include "harness/measure/host/validity.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <cmath>
 #include <iterator>
 
+#include "harness/base/messages/catalog_validity.hpp"
 #include "harness/measure/host/proc_files.hpp"
 
 namespace lockmark::run {
@@ -35,18 +34,6 @@ constexpr double starving_busy_share = 0.5;       // of the cores, with the run'
 constexpr double starving_run_queue = 0.05;       // threads
 constexpr double starving_wait_per_cpu = 0.1;     // the run's waiting time over its CPU time
 
-std::string percent(double share, int decimals = 0) {
-  return fmt::format("{:.{}f}", 100 * share, decimals);
-}
-
-std::string in_ms(std::int64_t ns) {
-  return fmt::format("{:.2f}", static_cast<double>(ns) / 1e6);
-}
-
-std::string in_s(std::int64_t ns) {
-  return fmt::format("{:.2f}", static_cast<double>(ns) / 1e9);
-}
-
 // Not even a bound is left.
 bool frozen_for_good(const self_measurement& m) {
   return m.frozen.worst_share > most_frozen_of_a_bound || m.frozen.suspended_ns > 0;
@@ -55,28 +42,27 @@ bool frozen_for_good(const self_measurement& m) {
 // Why the harness was slow.
 std::vector<message> harness_limits(const self_measurement& m) {
   std::vector<message> limits;
-  const auto add = [&limits](const char* id, std::vector<std::string> values) {
-    limits.emplace_back(id, std::move(values));
-  };
   if (m.busiest_worker > most_busy_worker) {
-    add("busy_worker", {percent(m.busiest_worker), percent(most_busy_worker)});
+    limits.push_back(
+        msg<"busy_worker">(arg::share(m.busiest_worker), arg::share(most_busy_worker)));
   }
   if (m.busy_proxies > most_busy_worker) {
-    add("busy_proxies", {percent(m.busy_proxies), percent(most_busy_worker)});
+    limits.push_back(msg<"busy_proxies">(arg::share(m.busy_proxies), arg::share(most_busy_worker)));
   }
   if (m.process_cpu > most_process_cpu) {
-    add("busy_harness", {percent(m.process_cpu), percent(most_process_cpu)});
+    limits.push_back(msg<"busy_harness">(arg::share(m.process_cpu), arg::share(most_process_cpu)));
   }
   if (m.pipe_share > most_pipe_share && m.key_that_needs_calls.empty()) {
-    add("pipe_limit", {percent(m.pipe_share)});
+    limits.push_back(msg<"pipe_limit">(arg::share(m.pipe_share)));
   } else if (m.pipe_share > most_pipe_share) {
-    add("pipe_limit_of_job", {percent(m.pipe_share), m.key_that_needs_calls});
+    limits.push_back(msg<"pipe_limit_of_job">(arg::share(m.pipe_share), m.key_that_needs_calls));
   }
   // A faster load generator would get no more out of a saturated server.
   if (m.closed_loop && m.server_saturated) limits.clear();
-  if (m.pipe_unknown) add("pipe_unknown", {});
-  if (m.unplanned_share > most_unplanned_share) add("late_plan", {percent(m.unplanned_share)});
-  if (m.times_throttled > 0) add("throttled", {fmt::format("{}", m.times_throttled)});
+  if (m.pipe_unknown) limits.push_back(msg<"pipe_unknown">());
+  if (m.unplanned_share > most_unplanned_share)
+    limits.push_back(msg<"late_plan">(arg::share(m.unplanned_share)));
+  if (m.times_throttled > 0) limits.push_back(msg<"throttled">(m.times_throttled));
   return limits;
 }
 
@@ -93,9 +79,7 @@ std::optional<message> starved_by_others(const self_measurement& m) {
   const bool run_waited =
       *m.run_queue_cores >= std::max(starving_run_queue, starving_wait_per_cpu * s.run_cores);
   if (!cores_were_taken || !run_waited) return std::nullopt;
-  return message{"starved",
-                 {fmt::format("{:.1f}", others), fmt::format("{}", s.cores),
-                  fmt::format("{:.2f}", *m.run_queue_cores)}};
+  return msg<"starved">(arg::number(others), s.cores, arg::number(*m.run_queue_cores));
 }
 
 // The evidence behind a range that matters.
@@ -104,17 +88,17 @@ std::vector<message> host_findings(const self_measurement& m, const noise::stall
   std::vector<message> found;
   if (m.frozen.share > 0) found.push_back(m.frozen.sentence);
   if (host.start_delays != nullptr && m.timer_lag_p99_ns > usual_ns) {
-    found.push_back({"late_attempts", {in_ms(m.timer_lag_p99_ns), in_ms(usual_ns)}});
+    found.push_back(msg<"late_attempts">(arg::ns(m.timer_lag_p99_ns), arg::ns(usual_ns)));
   }
   if (m.hiccup_p999_ns > m.reported_p99_ns) {
-    found.push_back({"hiccups", {in_ms(m.hiccup_p999_ns), in_ms(m.reported_p99_ns)}});
+    found.push_back(msg<"hiccups">(arg::ns(m.hiccup_p999_ns), arg::ns(m.reported_p99_ns)));
   }
   if (m.steal > noise::least_steal) {
-    found.push_back({"steal", {percent(m.steal, 1), percent(noise::least_steal)}});
+    found.push_back(msg<"steal">(arg::share(m.steal), arg::share(noise::least_steal)));
   }
-  if (found.empty()) found.push_back({"host_stalls", {in_ms(std::llround(host.longest_ns()))}});
+  if (found.empty()) found.push_back(msg<"host_stalls">(arg::ns(std::llround(host.longest_ns()))));
   if (m.cpu_waiting.value_or(0) >= much_waiting) {
-    found.push_back({"cpu_waiting", {percent(*m.cpu_waiting)}});
+    found.push_back(msg<"cpu_waiting">(arg::share(*m.cpu_waiting)));
   }
   return found;
 }
@@ -160,7 +144,7 @@ std::optional<message> long_pipe(const self_measurement& m) {
     const double share_ns = tolerated_pipe_share * static_cast<double>(response_ns);
     const auto limit_ns = std::max(tolerated_pipe_ns, static_cast<std::int64_t>(share_ns));
     if (pipe_ns <= limit_ns) return std::nullopt;
-    return message{"long_pipe", {in_ms(pipe_ns), quantile, in_ms(limit_ns), in_ms(response_ns)}};
+    return msg<"long_pipe">(arg::ns(pipe_ns), quantile, arg::ns(limit_ns), arg::ns(response_ns));
   };
   if (auto found = judged("p50", m.pipe_p50_ns, m.reported_p50_ns)) return found;
   return judged("p99", m.pipe_p99_ns, m.reported_p99_ns);
@@ -168,23 +152,20 @@ std::optional<message> long_pipe(const self_measurement& m) {
 
 void judge_open_loop(const self_measurement& m, validity& v) {
   v.saturated = m.dropped > 0 || (m.clients_all_busy && !m.backlog_passed);
-  if (m.dropped > 0) v.reasons.push_back({"dropped", {fmt::format("{}", m.dropped)}});
+  if (m.dropped > 0) v.reasons.push_back(msg<"dropped">(m.dropped));
   const double due_per_s = m.achieved_per_s * static_cast<double>(m.attempts + m.dropped + 1) /
                            static_cast<double>(m.attempts + 1);
   if (due_per_s < least_achieved * m.offered_per_s - m.chance_per_s) {
     v.valid = false;
     v.incomplete = true;
-    v.reasons.push_back(
-        {"too_few_begun",
-         {fmt::format("{:.1f}", due_per_s), fmt::format("{:.1f}", m.offered_per_s)}});
+    v.reasons.push_back(msg<"too_few_begun">(arg::rate(due_per_s), arg::rate(m.offered_per_s)));
   }
   // A floor below the rate that the run achieved was measured during a stall.
   if (m.floor_rate_per_s && *m.floor_rate_per_s > most_of_floor * m.achieved_per_s &&
       m.offered_per_s > most_of_floor * *m.floor_rate_per_s) {
     v.valid = false;
     v.reasons.push_back(
-        {"near_floor",
-         {fmt::format("{:.0f}", m.offered_per_s), fmt::format("{:.0f}", *m.floor_rate_per_s)}});
+        msg<"near_floor">(arg::rate(m.offered_per_s), arg::rate(*m.floor_rate_per_s)));
   }
 }
 
@@ -209,13 +190,13 @@ validity judge(const self_measurement& m, noise::evidence seen) {
       m.littles_law_fails && was_quiet &&
       std::abs(m.littles_law_difference) > noise::safety_factor * unsampled;
   std::vector<message> defects;
-  if (m.debug_build) defects.push_back({"debug_build", {}});
+  if (m.debug_build) defects.push_back(msg<"debug_build">());
   if (m.late_hosts) defects.push_back(*m.late_hosts);
-  if (is_inconsistent) defects.push_back({"littles_law", {percent(m.littles_law_difference, 1)}});
+  if (is_inconsistent) defects.push_back(msg<"littles_law">(arg::share(m.littles_law_difference)));
   if (auto pipe = long_pipe(m)) defects.push_back(std::move(*pipe));
   if (m.frozen.suspended_ns > 0) {
-    defects.push_back(
-        {"machine_suspended", {in_s(m.frozen.suspended_ns), in_s(m.frozen.suspended_at_ns)}});
+    defects.push_back(msg<"machine_suspended">(arg::ns(m.frozen.suspended_ns),
+                                               arg::ns(m.frozen.suspended_at_ns)));
   }
   v.reasons.insert(v.reasons.begin(), defects.begin(), defects.end());
   v.valid = defects.empty() && !v.incomplete && (m.closed_loop || !is_limited);

@@ -21,7 +21,7 @@ struct freezing {
   double share = 0;        // of the window, mean over the workers: of the load that was not offered
   double worst_share = 0;  // of the window, of the worker that stood longest
   std::vector<double> lengths_ns{};
-  message sentence{"", {}};          // who, how long, and when
+  message sentence{};                // who, how long, and when
   std::int64_t suspended_ns = 0;     // the machine
   std::int64_t suspended_at_ns = 0;  // since the window began
 };

@@ -18,7 +18,7 @@ using testing::ElementsAre;
 recorded_run limited_by(const char* reason, double steal = 0, std::int64_t stall_ns = 1'000) {
   run::sample_run sample;
   sample.r.verdict.bound = true;
-  sample.r.verdict.reasons = {message(reason, {"1", "2"})};
+  sample.r.verdict.reasons = {restored_message(reason, {"1", "2"})};
   sample.r.self.steal = steal;
   recorded_run run{"run", run::to_json(sample.r)};
   edited(run).content["durations"]["hiccup"]["p999_ns"] = stall_ns;
@@ -41,7 +41,7 @@ TEST(caveats, apply_to_the_metrics_that_they_affect) {
               ElementsAre("tps", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("steal", 0.3))), ElementsAre("tps", "p50", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("starved"))), ElementsAre("tps", "p50", "p99"));
-  EXPECT_TRUE(is_host_noise(message("starved", {}).type()));
+  EXPECT_TRUE(is_host_noise(restored_message("starved", {}).type()));
   EXPECT_THAT(bounds_in(row_of(limited_by("busy_worker"))), ElementsAre("tps", "p50", "p99"));
   EXPECT_THAT(bounds_in(row_of(limited_by("from_the_future"))), ElementsAre("tps", "p50", "p99"));
 }

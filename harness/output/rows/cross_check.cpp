@@ -4,6 +4,8 @@
 #include <map>
 #include <tuple>
 
+#include "harness/base/messages/catalog_report.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/noise_thresholds.hpp"
 
 namespace lockmark::report {
@@ -24,10 +26,8 @@ void check_peak(const row& one_client, row& peak) {
   const double alone = one_client["tps"].value.value_or(0);
   if (!one_client.valid || !peak.valid) return;
   if (peak["tps"].value.value_or(0) >= least_plausible_peak * alone) return;
-  const figure& tps = known_figure("tps");
-  const message why{
-      "peak_below_one_client",
-      {name_with_options(peak), cell_text(tps, peak["tps"]), cell_text(tps, one_client["tps"])}};
+  const message why = msg<"peak_below_one_client">(
+      name_with_options(peak), arg::rate(peak["tps"].value.value_or(0)), arg::rate(alone));
   peak.mark_low_peak(why);
   peak.obligations.refute(verdicts::kind::advisory, why);
 }
@@ -59,9 +59,9 @@ void review_noise(row& r, const std::vector<row>& rows, bool is_overview) {
       ((shows(latency_scenario) || shows_tail) && gain("p50") > noise::reserved_median_gain) ||
       (shows_tail && noise_may_hide_winner(r, known_figure(r.headline("p99")), rows));
   if (matters) {
-    return r.obligations.refute(
-        kind::full_speed,
-        {r.affected.is_own_limit ? "verdict_own_limit" : "verdict_busy_host", {}});
+    return r.obligations.refute(kind::full_speed, r.affected.is_own_limit
+                                                      ? msg<"verdict_own_limit">()
+                                                      : msg<"verdict_busy_host">());
   }
   r.obligations = r.obligations.where([](const auto& o) { return o.of != kind::full_speed; });
   r.obligations.prove(kind::full_speed, std::max<std::uint64_t>(1, r.samples()));

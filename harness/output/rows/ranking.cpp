@@ -1,5 +1,4 @@
 // Combines repeated runs into one row, and ranks rows.
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -8,6 +7,8 @@
 #include <tuple>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/stats/median.hpp"
 #include "harness/output/rows/row.hpp"
 
@@ -82,7 +83,7 @@ affected_metrics merged_noise(const std::vector<row>& repeats) {
 void add_reasons(std::vector<message>& to, const std::vector<message>& from) {
   for (const message& m : from) {
     const auto same = [&](const message& other) {
-      return other.id == m.id && (!m.id.empty() || other.values == m.values);
+      return other.id == m.id && (!m.id.empty() || other == m);
     };
     if (std::ranges::none_of(to, same)) to.push_back(m);
   }
@@ -114,9 +115,9 @@ void restate_findings(row& of_several) {
   for (verdicts::obligation o : of_several.obligations.all()) {
     const bool is_violation = o.of == verdicts::kind::exclusion && o.is == verdicts::state::refuted;
     if (is_violation && violations > 1 && of_several["lost_updates"].value.value_or(0) == 0)
-      o.why = {"verdict_violations", {std::to_string(violations)}};
-    if (o.why.is(finding_type::few_grants) && o.why.values.size() == 1)
-      o.why = {"verdict_few_in_one_run", o.why.values};
+      o.why = msg<"verdict_violations">(violations);
+    if (o.why.is(finding_type::few_grants) && o.why.arguments.size() == 1)
+      o.why = msg<"verdict_few_in_one_run">.restating(o.why);
     restated.record(std::move(o));
   }
   of_several.obligations = std::move(restated);
@@ -184,8 +185,7 @@ row merged(std::vector<row> repeats) {
     std::erase_if(one.reasons, [](const message& m) { return is_untested(m.type()); });
   }
   if (repeats.size() < all) {
-    one.reasons.push_back(
-        {"runs_left_out", {fmt::format("{}", all - repeats.size()), fmt::format("{}", all)}});
+    one.reasons.push_back(msg<"runs_left_out">(all - repeats.size(), all));
   }
   return one;
 }

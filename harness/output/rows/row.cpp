@@ -7,6 +7,8 @@
 
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/rows/cause.hpp"
 #include "harness/output/rows/operations.hpp"
 #include "harness/output/text/text.hpp"
@@ -16,15 +18,18 @@ namespace {
 
 message drift_of(const stored::verdict_section::drift_section& drifting) {
   const stored::time &first = drifting.first_p50_ns, &last = drifting.last_p50_ns;
-  if (!first || !last) return {"drifting", {}};
-  return {last->ns < first->ns ? "p50_fell" : "p50_rose", {time_text(first), time_text(last)}};
+  if (!first || !last) return msg<"drifting">();
+  return (last->ns < first->ns
+              ? msg<"p50_fell">
+              : msg<"p50_rose">)(arg::latency(static_cast<double>(first->ns), first->censored),
+                                 arg::latency(static_cast<double>(last->ns), last->censored));
 }
 
 // The time taken out for the way to a client in a process of its own; with 0 it is not known.
 std::optional<message> pipe_of(const stored::distribution& pipe) {
   if (pipe.mean_ns.value_or(0) == 0) return std::nullopt;
-  if (!pipe.p99_ns) return message{"pipe", {ns_text(pipe.mean_ns)}};
-  return message{"pipe_and_p99", {ns_text(pipe.mean_ns), ns_text(pipe.p99_ns)}};
+  if (!pipe.p99_ns) return msg<"pipe">(arg::latency(*pipe.mean_ns));
+  return msg<"pipe_and_p99">(arg::latency(*pipe.mean_ns), arg::latency(*pipe.p99_ns));
 }
 
 // Below this share of the time, clients that share a key hardly contend for it.
@@ -36,8 +41,9 @@ std::optional<message> contention_of(const stored::run_record& s) {
   if (!s.run.is_closed_loop() || s.run.keys != 1 || s.run.clients() == 1 || s.standby)
     return std::nullopt;
   if (!held || !idle || *held > mostly_held) return std::nullopt;
-  return message{*idle > (1 - *held) / 2 ? "held_less_by_handoffs" : "held_less_by_demand",
-                 {share_text(*held), share_text(*idle)}};
+  return (*idle > (1 - *held) / 2
+              ? msg<"held_less_by_handoffs">
+              : msg<"held_less_by_demand">)(arg::share(*held), arg::share(*idle));
 }
 
 std::vector<message> reasons_of(const stored::run_record& s) {
@@ -45,12 +51,12 @@ std::vector<message> reasons_of(const stored::run_record& s) {
   if (!s.run.complete) {
     const std::string why = headline_of(s.run.why);
     reasons.insert(reasons.begin(),
-                   why.empty() ? message{"incomplete", {}} : message{"incomplete_because", {why}});
+                   why.empty() ? msg<"incomplete">() : msg<"incomplete_because">(why));
   }
   for (message& m : cluster_messages(s)) reasons.push_back(std::move(m));
   if (s.verdict.drifting.drifts) reasons.push_back(drift_of(s.verdict.drifting));
   for (const message& m : s.fairness.starvation) reasons.push_back(m);
-  if (s.earlier.latency_includes_hold) reasons.push_back({"latency_includes_hold", {}});
+  if (s.earlier.latency_includes_hold) reasons.push_back(msg<"latency_includes_hold">());
   if (auto contention = contention_of(s)) reasons.push_back(std::move(*contention));
   if (auto pipe = pipe_of(s.durations.pipe)) reasons.push_back(std::move(*pipe));
   return reasons;
@@ -129,8 +135,7 @@ std::uint64_t clients_of(const stored::run_record& s) {
 
 void add_footnotes(const stored::run_record& s, row& r) {
   if (s.late_grants.timeout_ignored) {
-    r.reasons.push_back(
-        {"verdict_timeout_ignored", {std::to_string(s.late_grants.count.value_or(0))}});
+    r.reasons.push_back(msg<"verdict_timeout_ignored">(s.late_grants.count.value_or(0)));
   }
   // No column shows lost locks.
   for (const verdicts::obligation& o : r.obligations.all()) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/rows/caveats.hpp"
 #include "harness/output/rows/operations.hpp"
@@ -100,7 +101,8 @@ std::string writes_text(const stored::writes_section& w) {
   if (w.oversold) text += fmt::format(", {} oversold", *w.oversold);
   // The verdict has the causes of all other losses.
   if (w.control && w.causes) {
-    for (const std::string& cause : *w.causes) text += "; cause: " + text_of({"loss_" + cause, {}});
+    for (const std::string& cause : *w.causes)
+      text += "; cause: " + text_of(restored_message("loss_" + cause, {}));
   }
   if (w.protection) return text + "; " + text_of(*w.protection);
   for (const auto& conflict : w.conflicts)
@@ -151,7 +153,7 @@ json load_data(const recorded_run& run) {
   if (run.trace) hottest = run.trace->hottest_keys;
   hottest.resize(std::min(hottest.size(), hottest_keys_shown));
   const std::string& library = run.run.reimplements;
-  return {{"reimplementation", library.empty() ? "" : text_of({"run_reimplemented", {library}})},
+  return {{"reimplementation", library.empty() ? "" : text_of(msg<"run_reimplemented">(library))},
           {"limited_by", run.verdict.bottleneck.text},
           {"also_limited_by", run.verdict.bottleneck.second.text},
           {"slow_tail", run.verdict.bottleneck.tail.text},

@@ -68,7 +68,7 @@ TEST(run_brief, makes_one_statement_about_limits_on_a_noisy_host) {
   run::sample_run s;
   s.r.verdict.valid = false;
   s.r.verdict.only_noise = true;
-  s.r.verdict.reasons = {{"steal", {"30", "5"}}};
+  s.r.verdict.reasons = {restored_message("steal", {"30", "5"})};
   const json met = with_limit(s.r, verdicts::state::proven, "tps>1000 was met (tps was 1980/s)");
   EXPECT_THAT(
       one_screen(met),

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/sheet/parts.hpp"
 #include "harness/output/sheet/selection.hpp"
@@ -90,8 +91,7 @@ void drop_wide_columns(std::size_t width, language in, sheet_table& table) {
     if (next->covers.empty()) ++unexplained;
     remove_column(static_cast<std::size_t>(next - table.columns.begin()), table);
   }
-  if (unexplained > 0)
-    table.notes.push_back(sentence_of({"short_columns", {std::to_string(unexplained)}}, in));
+  if (unexplained > 0) table.notes.push_back(sentence_of(msg<"short_columns">(unexplained), in));
 }
 
 // The plots get the width that the other columns leave.
@@ -166,7 +166,7 @@ class summary_fitter {
     const kept_entries kept(is_bad, table.row_ranks, place.most);
     kept.apply_to(table.rows);
     kept.apply_to(table.row_headings);
-    const message count{"short_rows", {with_separators(kept.omitted().size())}};
+    const message count = msg<"short_rows">(kept.omitted().size());
     table.notes.push_back(place.note ? place.note(kept.omitted()) : sentence_of(count, whole_.in));
   }
 

@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_report.hpp"
 #include "harness/output/sheet/parts.hpp"
 #include "harness/output/text/escape.hpp"
 #include "harness/output/text/wrap.hpp"
@@ -275,13 +276,13 @@ class table_fitter {
 
   std::string notes(language in) const {
     std::vector<std::string> hidden = dropped_;
-    if (hides_ranges_) hidden.push_back(text_of({"sheet_ranges", {}}, in));
+    if (hides_ranges_) hidden.push_back(text_of(msg<"sheet_ranges">(), in));
     std::string text = has_ranges(table_) ? paragraph_lines(table_.range_note, width_) : "";
     if (!equal_.empty()) {
-      text += paragraph_lines(text_of({"sheet_equal_columns", {joined(equal_)}}, in), width_);
+      text += paragraph_lines(text_of(msg<"sheet_equal_columns">(joined(equal_)), in), width_);
     }
     if (!hidden.empty()) {
-      text += paragraph_lines(text_of({"sheet_hidden_columns", {joined(hidden)}}, in), width_);
+      text += paragraph_lines(text_of(msg<"sheet_hidden_columns">(joined(hidden)), in), width_);
     }
     return text;
   }

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/rows/row.hpp"
 
 namespace lockmark::report {
@@ -44,8 +45,8 @@ inline row bound_row() {
   r["p99"] = {1'000'000'000, true};
   r["handoff_p50"] = {};
   r["fairness"] = {};
-  r.reasons = {message("busy_worker", {"97", "80"})};
-  r.obligations.refute(verdicts::kind::full_speed, {"verdict_bound", {}});
+  r.reasons = {restored_message("busy_worker", {"97", "80"})};
+  r.obligations.refute(verdicts::kind::full_speed, msg<"verdict_bound">());
   return r;
 }
 

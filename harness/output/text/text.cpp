@@ -6,29 +6,13 @@
 #include <array>
 #include <cmath>
 
+#include "harness/base/numerals.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::report {
-namespace {
-
-// Three digits, but below ten no trailing zeros beyond the first decimal.
-std::string three_digits(double value) {
-  if (value >= 99.95) return fmt::format("{:.0f}", value);
-  if (value >= 9.995) return fmt::format("{:.1f}", value);
-  std::string text = fmt::format("{:.2f}", value);
-  if (text.back() == '0') text.pop_back();
-  return text;
-}
-
-}  // namespace
 
 std::string duration_text(std::int64_t ns) {
-  if (ns < 1'000) return fmt::format("{} ns", ns);
-  static constexpr std::array<const char*, 3> units{"us", "ms", "s"};
-  double value = static_cast<double>(ns) / 1e3;
-  std::size_t unit = 0;
-  for (; unit + 1 < units.size() && value >= 999.5; ++unit) value /= 1e3;
-  return fmt::format("{} {}", three_digits(value), units[unit]);
+  return duration_numeral(ns).text();
 }
 
 std::string time_text(const std::optional<time_value>& t, bool bound) {
@@ -42,16 +26,11 @@ std::string ns_text(const std::optional<double>& ns) {
 }
 
 std::string rate_text(double per_s) {
-  if (per_s >= 99.95) return with_separators(fmt::format("{:.0f}", per_s));
-  return fmt::format("{:.{}f}", per_s, per_s >= 9.995 ? 1 : per_s >= 1 ? 2 : 3);
+  return rate_numeral(per_s).text();
 }
 
 std::string share_text(double share) {
-  if (share == 0 || share == 1) return share == 0 ? "0 %" : "100 %";
-  const double percent = 100 * share;
-  if (percent > 0 && percent < 0.01) return "<0.01 %";
-  if (percent > 99.99 && percent < 100) return ">99.99 %";
-  return fmt::format("{:.{}f} %", percent, percent >= 99 && percent < 100 ? 2 : 1);
+  return share_numeral(share).text();
 }
 
 std::string times_text(double factor) {

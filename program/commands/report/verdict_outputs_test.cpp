@@ -28,7 +28,8 @@ json without_intervals(const run::result& r) {
 TEST(verdict_outputs, one_stuck_repetition_fails_its_row_even_if_it_is_invalid) {
   run::sample_run s;
   const row good = row_of({"good", run::to_json(s.r)});
-  s.r.progress.keys.push_back({3, run::progress_state::stuck, 9, 2, {"stuck", {"3", "9", "2"}}});
+  s.r.progress.keys.push_back(
+      {3, run::progress_state::stuck, 9, 2, restored_message("stuck", {"3", "9", "2"})});
   s.r.verdict.valid = false;
   const auto rows = ranked({merged({good, row_of({"bad", run::to_json(s.r)}), good})});
   EXPECT_TRUE(rows[0].failed());

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/job/values/quantity.hpp"
 #include "harness/output/rows/row.hpp"
@@ -79,7 +80,7 @@ verdicts::ledger ledger_of(const audit_result& r) {
   for (const case_result& c : r.cases) all.add(ledger_of(c), c.id);
   if (!r.doubt.empty()) all.leave_open(verdicts::kind::conformance, r.doubt);
   if (!r.is_complete) {
-    all.leave_open(verdicts::kind::completed, {"verdict_interrupted", {}}, "interrupted");
+    all.leave_open(verdicts::kind::completed, msg<"verdict_interrupted">(), "interrupted");
   }
   return all;
 }

@@ -1,6 +1,7 @@
 #include "studies/capacity/report/report_ledger.hpp"
 
 #include "harness/analysis/verdict/saved.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {
@@ -32,7 +33,7 @@ void record_ending(const saved_study& study, verdicts::ledger& to) {
   } else if (early.exit_status) {
     to.leave_open(verdicts::kind::completed, early.why, "inconclusive");
   } else if (study.complete == false) {
-    to.leave_open(verdicts::kind::completed, {"verdict_unfinished", {}}, "inconclusive");
+    to.leave_open(verdicts::kind::completed, msg<"verdict_unfinished">(), "inconclusive");
   } else {
     to.prove(verdicts::kind::completed, 1);
   }

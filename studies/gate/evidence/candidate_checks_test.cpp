@@ -26,8 +26,9 @@ run::result block_without_failures() {
 }
 
 run::result made_noisy(run::result r) {
-  r.verdict = {
-      .only_noise = true, .reasons = {message{"steal", {"9", "2"}}}, .range = r.verdict.range};
+  r.verdict = {.only_noise = true,
+               .reasons = {restored_message("steal", {"9", "2"})},
+               .range = r.verdict.range};
   return r;
 }
 

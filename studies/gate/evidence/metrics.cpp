@@ -109,7 +109,7 @@ std::vector<message> doubting_reasons(const report::recorded_run& run) {
 // If it is high, the gate adds it back, so that such a client cannot look fast.
 double doubtful_overhead_ns(const report::figure& f, const report::recorded_run& run) {
   const auto reaches_figure = [&f](const message& reason) {
-    return reason.is(finding_type::long_ipc) && (f.q > 0.5 || reason.values.at(1) == "p50");
+    return reason.is(finding_type::long_ipc) && (f.q > 0.5 || reason.arguments.at(1).text == "p50");
   };
   if (f.q == 0 || std::ranges::none_of(doubting_reasons(run), reaches_figure)) return 0;
   const stored::distribution& pipe = run.durations.pipe;

@@ -69,8 +69,8 @@ metric_change change_of(const row_pair& rows, const figure& f) {
   // If all runs but one were INVALID, the range says nothing about the variation.
   const auto has_one_run = [](const row& r) {
     const auto left_out = std::ranges::find(r.reasons, finding_type::runs_left_out, &message::type);
-    return left_out != r.reasons.end() && !left_out->values.empty() &&
-           left_out->values.front() == std::to_string(r.runs.size() - 1);
+    return left_out != r.reasons.end() && !left_out->arguments.empty() &&
+           left_out->arguments.front().number == static_cast<double>(r.runs.size() - 1);
   };
   if (!rows.a->valid || !rows.b->valid) {
     change.kind = change_kind::invalid;

@@ -8,6 +8,8 @@
 #include <span>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
@@ -49,7 +51,7 @@ void add_method(const comparison& c, sheet& to) {
   for (const workload_text& w : c.workloads) {
     const std::string clauses = joined(texts_of(w.clauses, to.in), {}, comma(to.in));
     to.method.push_back(
-        text_of({"closing_in", {workload_name(c, w.scenario, to.in), clauses}}, to.in));
+        text_of(msg<"closing_in">(workload_name(c, w.scenario, to.in), clauses), to.in));
   }
   const auto modes_in = [&c](const workload_text& w) {
     return connection_modes(c.rows, w.scenario);
@@ -61,29 +63,29 @@ void add_method(const comparison& c, sheet& to) {
     for (const workload_text& w : c.workloads) {
       if (modes_in(w) == modes) names.push_back(workload_name(c, w.scenario, to.in));
     }
-    const message line = all_modes.size() == 1 ? message{"table_connections", {modes}}
-                                               : message{"table_connections_in",
-                                                         {joined(names, {}, comma(to.in)), modes}};
+    const message line = all_modes.size() == 1
+                             ? msg<"table_connections">(modes)
+                             : msg<"table_connections_in">(joined(names, {}, comma(to.in)), modes);
     to.method.push_back(text_of(line, to.in));
   }
   const std::string servers = joined(distinct(c.rows, &row::topology));
   if (c.shape == layout::overview || c.shape == layout::sweep || to.made_for != medium::terminal) {
-    to.method.push_back(text_of({"table_servers", {servers}}, to.in));
+    to.method.push_back(text_of(msg<"table_servers">(servers), to.in));
   }
   const auto has_fewer_runs = [&c](const row& r) {
     const bool left_out = has_finding(r.reasons, finding_type::runs_left_out);
     return left_out || (!r.is_unmeasured() && r.runs.size() < c.repeats);
   };
   if (c.repeats > 1) {
-    const char* const id =
-        std::ranges::any_of(c.rows, has_fewer_runs) ? "table_medians_at_most" : "table_medians";
-    std::string line = text_of({id, {std::to_string(c.repeats)}}, to.in);
-    if (c.repeats % 2 == 0) line = text_of({"table_upper_median", {line}}, to.in);
+    const auto medians = std::ranges::any_of(c.rows, has_fewer_runs) ? msg<"table_medians_at_most">
+                                                                     : msg<"table_medians">;
+    std::string line = text_of(medians(c.repeats), to.in);
+    if (c.repeats % 2 == 0) line = text_of(msg<"table_upper_median">(line), to.in);
     const auto has_total = [](const row& r) {
       return r["violations"].value > 0 || r["lost_updates"].value > 0;
     };
     if (std::ranges::any_of(c.rows, has_total))
-      line += semicolon(to.in) + text_of({"table_totals", {}}, to.in);
+      line += semicolon(to.in) + text_of(msg<"table_totals">(), to.in);
     to.method.push_back(line);
   }
   to.add_method(provenance_lines(provenance_of_rows(c.rows), to.in));
@@ -101,7 +103,7 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
   for (const row& r : c.rows) {
     if (!r.declares_safety()) undeclared.push_back(&r);
   }
-  found.add_list(undeclared, "closing_undeclared", to);
+  found.add_list(undeclared, msg<"closing_undeclared">, to);
 }
 
 bool has_lower_bounds(const sheet_chart& chart) {
@@ -118,10 +120,10 @@ void fill_page(const comparison& c, layout_parts parts, sheet& to) {
   for (std::size_t i = 0; i < c.workloads.size(); ++i)
     pictures.add({to.method.at(i), text_role::line});
   pictures.add_table(std::move(parts.tables.at(0)));
-  if (c.repeats > 1) pictures.add({sentence_of({"page_bars", {}}, to.in), text_role::note});
+  if (c.repeats > 1) pictures.add({sentence_of(msg<"page_bars">(), to.in), text_role::note});
   const bool has_bounds = std::ranges::any_of(parts.charts, has_lower_bounds);
   for (sheet_chart& chart : parts.charts) pictures.add_chart(std::move(chart));
-  if (has_bounds) pictures.add({sentence_of({"chart_bounds", {}}, to.in), text_role::note});
+  if (has_bounds) pictures.add({sentence_of(msg<"chart_bounds">(), to.in), text_role::note});
   for (sheet_table& table : std::span(parts.tables).subspan(1))
     pictures.add_table(std::move(table));
   add_operations(c.rows, to);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 
@@ -77,7 +78,8 @@ TEST(overview, fits_110_columns_with_bounds_and_notes) {
   comparison c = two_locks();
   for (row& r : c.rows) {
     r.bound = true;
-    r.reasons = {message("busy_worker", {"97", "80"}), message("never_granted", {"16", "1"})};
+    r.reasons = {restored_message("busy_worker", {"97", "80"}),
+                 restored_message("never_granted", {"16", "1"})};
   }
   const sheet s = sheet_of(c, language::english);
   EXPECT_EQ(sheet_terminal(s, 110), sheet_terminal(s, 1000));
@@ -88,7 +90,7 @@ TEST(overview, says_nothing_about_a_caveat_that_no_column_has) {
   comparison c = two_locks();
   c.rows[1].bound = true;
   c.rows[1].affected = {.throughput = false, .from_quantile = 0.9};
-  c.rows[1].reasons = {message("hiccups", {"3", "1"})};
+  c.rows[1].reasons = {restored_message("hiccups", {"3", "1"})};
   EXPECT_THAT(sheet_terminal(sheet_of(c, language::english), 100),
               AllOf(Not(HasSubstr("<=")), Not(HasSubstr("stalls"))));
 }
@@ -189,7 +191,7 @@ TEST(conclusion, gives_no_guarantee_for_locks_that_were_not_tested) {
   comparison c = two_locks();
   for (row& r : c.rows) {
     r.obligations = r.obligations.only({verdicts::kind::completed});
-    r.obligations.leave_open(verdicts::kind::exclusion, {"untested_one_client", {}});
+    r.obligations.leave_open(verdicts::kind::exclusion, msg<"untested_one_client">());
   }
   EXPECT_EQ(texts_in(sheet_of(c, language::english).conclusion).at(1),
             "Highest TPS on many keys: redis/redisson with 123,456 TPS, but its mutual "

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <tuple>
 
+#include "harness/base/messages/catalog_comparison.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/text/text.hpp"
 #include "studies/table/rows/columns.hpp"
@@ -64,7 +65,7 @@ sheet_section largest_changes(std::vector<labeled_change> all, language in) {
   }
   sheet_section section;
   section.add_table(std::move(table));
-  const message note{"sides_largest", {with_separators(all.size()), with_separators(count)}};
+  const message note = msg<"sides_largest">(all.size(), count);
   section.add({sentence_of(note, in), text_role::note});
   return section;
 }

@@ -4,6 +4,9 @@
 #include <map>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/strings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/closing.hpp"
@@ -109,7 +112,7 @@ void add_unknown_costs(const row_refs& peaks, layout_parts& to) {
       by_reason[text_of(*r->server_cpu_unknown, to.in)].push_back(name_with_options(*r));
   }
   for (const auto& [why, locks] : by_reason)
-    to.notes.push_back(sentence_of({"table_cpu_unknown", {joined(locks), why}}, to.in));
+    to.notes.push_back(sentence_of(msg<"table_cpu_unknown">(joined(locks), why), to.in));
 }
 
 sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& found,
@@ -139,10 +142,10 @@ sheet_chart search_chart(const row_refs& peaks, const findings& found, bool of_t
     for (const peak_trial& t : peak->trials) {
       const reading& y = of_tps ? t.tps : t.p50;
       if (!t.is_usable || !y.value) continue;
-      const std::string clients = text_of({"load_clients", {with_separators(t.clients)}}, in);
+      const std::string clients = text_of(msg<"load_clients">(t.clients), in);
       chart.series.back().points.push_back(
           {static_cast<double>(t.clients), *y.value,
-           text_of({"closing_in", {clients, cell_text(f, y)}}, in)});
+           text_of(msg<"closing_in">(clients, cell_text(f, y)), in)});
     }
   }
   return chart;
@@ -177,14 +180,14 @@ void add_overview(const comparison& c, layout_parts& to) {
       to.charts.push_back(search_chart(peaks, found, of_tps, to.in));
   }
 
-  found.add_best(column_of(locks, peak_scenario), "tps", {"table_peak", {}}, to);
-  found.add_best(column_of(locks, latency_scenario), "p50", {"table_latency", {}}, to);
-  found.add_winner(column_of(locks, hot_key_scenario), "p99", {"table_hot_key", {}}, to);
+  found.add_best(column_of(locks, peak_scenario), "tps", msg<"table_peak">(), to);
+  found.add_best(column_of(locks, latency_scenario), "p50", msg<"table_latency">(), to);
+  found.add_winner(column_of(locks, hot_key_scenario), "p99", msg<"table_hot_key">(), to);
   row_refs even = column_of(locks, hot_key_scenario);
   std::erase_if(even, [&found](const row* r) {
     return !r->valid || found.has_failed(*r) || waits_of(*r) != waits::even;
   });
-  found.add_list(even, "table_even", to);
+  found.add_list(even, msg<"table_even">, to);
   found.add_verdicts(to);
 }
 

@@ -7,6 +7,8 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/data/record.hpp"
 #include "harness/output/text/formats.hpp"
 #include "harness/output/verdict_view.hpp"
@@ -111,7 +113,7 @@ class two_tables {
     for (const table_side& side : sides_) {
       std::vector<std::string> facts = provenance_lines(provenance_of_rows(side.table.rows), in_);
       facts.insert(facts.begin(), side.name);
-      to.method.push_back(text_of({"closing_in", {side.letter, joined(facts, {}, "; ")}}, in_));
+      to.method.push_back(text_of(msg<"closing_in">(side.letter, joined(facts, {}, "; ")), in_));
     }
     const bool is_page = to.made_for == medium::html;
     if (to.is_brief || is_page) add_summary(to);
@@ -125,7 +127,7 @@ class two_tables {
       if (!its.empty()) tables.add_table(changes_table(scenario, its, to));
     }
     if (!tables.blocks.empty())
-      tables.add({sentence_of({"sides_legend", {}}, in_), text_role::note});
+      tables.add({sentence_of(msg<"sides_legend">(), in_), text_role::note});
     for (const table_side& side : sides_) add_unmatched(side, to);
     add_conclusion(is_page ? to.add_section(translated("Findings", in_)) : to.conclusion);
   }
@@ -179,7 +181,7 @@ class two_tables {
       all.add(ledger_of(p), label_of(p) + ", " + scenario_text(p.either(), in_));
     }
     if (std::ranges::none_of(pairs_, &row_pair::is_matched)) {
-      all.leave_open(verdicts::kind::no_regression, {"sides_no_match", {}});
+      all.leave_open(verdicts::kind::no_regression, msg<"sides_no_match">());
     }
     for (const std::string& difference : differences(in_)) {
       all.refute(verdicts::kind::advisory, difference);
@@ -199,7 +201,7 @@ class two_tables {
     } else if (!worse.empty()) {
       found.refute(kind::no_regression, fmt::format("worse {} in {}", worse, sides_[1].name));
     } else if (has_incomparable_values(p)) {
-      found.leave_open(kind::no_regression, {"sides_bounds", {}});
+      found.leave_open(kind::no_regression, msg<"sides_bounds">());
     } else if (p.a->valid && p.a->runs.size() > 1 && p.b->runs.size() > 1) {
       found.prove(kind::no_regression, p.b->runs.size());
     } else {
@@ -305,7 +307,7 @@ class two_tables {
 
   void add_unmatched(const table_side& side, sheet& to) const {
     sheet_table table{
-        text_of({"sides_only_in", {side.letter}}, in_),
+        text_of(msg<"sides_only_in">(side.letter), in_),
         {{"", translated("lock", in_), false}, {"", translated("scenario", in_), false}},
         2};
     table.range_note = translated("Parentheses show the range of the runs.", in_);
@@ -339,16 +341,16 @@ class two_tables {
       const std::string b = workload_of(sides_[1].table, w.scenario, in);
       if (a.empty() || b.empty() || a == b) continue;
       all.push_back(
-          sentence_of({"sides_differ_in_workload", {translated(w.scenario, in), a, b}}, in));
+          sentence_of(msg<"sides_differ_in_workload">(translated(w.scenario, in), a, b), in));
     }
-    for (const auto& [id, fact] :
-         {std::pair{"sides_differ_in_cpu", &provenance::cpu},
-          std::pair{"sides_differ_in_servers", &provenance::server_version}}) {
+    for (const auto& [differs, fact] :
+         {std::pair{msg<"sides_differ_in_cpu">, &provenance::cpu},
+          std::pair{msg<"sides_differ_in_servers">, &provenance::server_version}}) {
       for (const row_pair& p : pairs_) {
         if (!p.is_matched()) continue;
         const std::string& a = p.a->origin.*fact;
         const std::string& b = p.b->origin.*fact;
-        if (!a.empty() && !b.empty() && a != b) all.push_back(sentence_of({id, {a, b}}, in));
+        if (!a.empty() && !b.empty() && a != b) all.push_back(sentence_of(differs(a, b), in));
       }
     }
     return distinct(all);
@@ -368,10 +370,9 @@ class two_tables {
       return std::ranges::count(changes, kind, [](const auto& c) { return c.change.kind; });
     };
     const auto gains = count(change_kind::better);
-    const message counts{"sides_counts",
-                         {std::to_string(count(change_kind::worse)), std::to_string(gains)}};
+    const message counts = msg<"sides_counts">(count(change_kind::worse), gains);
     std::vector<std::string> answers{
-        sentence_of({"sides_names", {sides_[0].name, sides_[1].name}}, in_)};
+        sentence_of(msg<"sides_names">(sides_[0].name, sides_[1].name), in_)};
     const auto has_failed = [](const table_side& side) {
       return std::ranges::any_of(side.table.rows, &row::failed);
     };
@@ -379,10 +380,10 @@ class two_tables {
     if (!has_failed(sides_[1])) answers.push_back(sentence_of(counts, in_));
     for (const table_side& side : sides_) {
       if (has_failed(side))
-        answers.push_back(sentence_of({"sides_any_failed", {side.letter}}, in_));
+        answers.push_back(sentence_of(msg<"sides_any_failed">(side.letter), in_));
     }
-    if (!differences(in_).empty()) answers.push_back(sentence_of({"sides_differ", {}}, in_));
-    add_short_verdict(sides_[1].table.rows, {"sides_none_worse", {}}, answers, to);
+    if (!differences(in_).empty()) answers.push_back(sentence_of(msg<"sides_differ">(), in_));
+    add_short_verdict(sides_[1].table.rows, msg<"sides_none_worse">(), answers, to);
   }
 
   void add_conclusion(sheet_section& to) const {
@@ -397,7 +398,7 @@ class two_tables {
       }
       if (failed.empty()) continue;
       sentences.push_back(
-          sentence_of({"sides_failed", {side.letter, joined(failed, {}, "; ")}}, in_));
+          sentence_of(msg<"sides_failed">(side.letter, joined(failed, {}, "; ")), in_));
     }
     bool has_changes = false;
     for (const change_kind kind : {change_kind::worse, change_kind::better}) {
@@ -408,13 +409,13 @@ class two_tables {
       }
       if (changed.empty()) continue;
       has_changes = true;
-      const char* const id = kind == change_kind::worse ? "sides_worse" : "sides_better";
-      sentences.push_back(sentence_of({id, {joined(changed, {}, "; ")}}, in_));
+      const auto list = kind == change_kind::worse ? msg<"sides_worse"> : msg<"sides_better">;
+      sentences.push_back(sentence_of(list(joined(changed, {}, "; ")), in_));
     }
     if (!has_changes && std::ranges::none_of(pairs_, has_incomparable_values)) {
       const bool has_matches = std::ranges::any_of(pairs_, &row_pair::is_matched);
       sentences.push_back(
-          sentence_of({has_matches ? "sides_no_change" : "sides_no_match", {}}, in_));
+          sentence_of(has_matches ? msg<"sides_no_change">() : msg<"sides_no_match">(), in_));
     }
     to.add_all(sentences, text_role::line);
   }

@@ -63,8 +63,8 @@ TEST(side_by_side, shows_changes_and_unmatched_rows_in_every_format) {
 TEST(side_by_side, says_what_else_differs) {
   comparison a{.rows = {three_runs("redis/lua", 1000)}};
   comparison b = a;
-  a.workloads = {{"contended", {message("load_hold", {"1ms"})}}};
-  b.workloads = {{"contended", {message("load_hold", {"5ms"})}}};
+  a.workloads = {{"contended", {restored_message("load_hold", {"1ms"})}}};
+  b.workloads = {{"contended", {restored_message("load_hold", {"5ms"})}}};
   b.rows[0].origin.cpu = "Xeon";
   b.rows[0].origin.server_version = "Redis 8.0.0";
   EXPECT_THAT(

@@ -1,6 +1,8 @@
 // The short forms of a comparison: one screen, and the top of a page.
 #include <algorithm>
 
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
@@ -68,7 +70,7 @@ TEST(brief_table, has_room_for_the_clients_and_the_marks) {
     r.trials.resize(1);
     r.is_pipelined = r.lock.starts_with("redis");
     r.syncs_to_disk = r.lock.starts_with("mysql");
-    r.mark_low_peak({"peak_external_client", {}});
+    r.mark_low_peak(msg<"peak_external_client">());
   }
   EXPECT_THAT(
       one_screen(c),
@@ -84,7 +86,7 @@ TEST(brief_table, keeps_the_cpu_time_if_one_lock_times_out) {
     if (r.scenario != peak_scenario) continue;
     r["server_cpu"] = {86'500};
     r.syncs_to_disk = r.lock.starts_with("mysql");
-    r.mark_low_peak({"peak_external_client", {}});
+    r.mark_low_peak(msg<"peak_external_client">());
   }
   c.rows[11]["success_rate"] = {0.95};
   EXPECT_THAT(one_screen(c), AllOf(ContainsRegex("\nmysql/optimistic_version D [^\n]* 86.5 us "),
@@ -98,8 +100,8 @@ TEST(brief_table, keeps_its_columns_on_a_busy_machine) {
   for (row& r : c.rows) {
     r.bound = true;
     r.affected.is_own_limit = false;
-    r.reasons = {message("steal", {"9", "2"})};
-    r.obligations.refute(verdicts::kind::full_speed, {"verdict_bound", {}});
+    r.reasons = {restored_message("steal", {"9", "2"})};
+    r.obligations.refute(verdicts::kind::full_speed, msg<"verdict_bound">());
   }
   EXPECT_THAT(
       one_screen(c),
@@ -111,7 +113,7 @@ TEST(brief_table, does_not_rank_an_exact_result_above_a_bound) {
   comparison c = ten_locks();
   row& hot_key = c.rows[8];
   hot_key.bound = true;
-  hot_key.reasons = {message("steal", {"9", "2"})};
+  hot_key.reasons = {restored_message("steal", {"9", "2"})};
   EXPECT_THAT(one_screen(c), HasSubstr("hot key: etcd/mutex, but redis/lua may be faster."));
 }
 

@@ -1,6 +1,8 @@
 // The tables and charts of `--sweep`: one line per lock over the values of a job key.
 #include <algorithm>
 
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_table.hpp"
 #include "harness/output/text/text.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/columns.hpp"
@@ -20,7 +22,7 @@ class sweep_layout {
   }
 
   void add() {
-    to_.title = text_of({"table_sweep_title", {sweep_.sweep_key}}, to_.in);
+    to_.title = text_of(msg<"table_sweep_title">(sweep_.sweep_key), to_.in);
     if (to_.is_brief) {
       add_brief_table();
     } else {
@@ -87,8 +89,8 @@ class sweep_layout {
     const std::vector<std::string>& values = sweep_.sweep_values;
     sheet_table table{"", {{"", translated("lock", to_.in), false}}};
     const bool at_rate = std::ranges::all_of(rows_, &row::at_rate);
-    const std::string group =
-        text_of({at_rate ? "sweep_success_by" : "sweep_tps_by", {sweep_.sweep_key}}, to_.in);
+    const std::string group = text_of(
+        (at_rate ? msg<"sweep_success_by"> : msg<"sweep_tps_by">)(sweep_.sweep_key), to_.in);
     for (const std::string& value : values) {
       const bool is_end = value == values.front() || value == values.back();
       table.columns.push_back({.group = group, .name = value, .drop_order = is_end ? 0 : 1});
@@ -170,9 +172,9 @@ class sweep_layout {
     if (std::ranges::any_of(rows_at(value), &row::at_rate)) {
       found_.add_failures(rows_at(value), setting(value), to_);
     } else {
-      found_.add_best(rows_at(value), "tps", {"table_throughput_at", {setting(value)}}, to_);
+      found_.add_best(rows_at(value), "tps", msg<"table_throughput_at">(setting(value)), to_);
     }
-    found_.add_best(rows_at(value), tail_, {"table_wait_at", {setting(value)}}, to_);
+    found_.add_best(rows_at(value), tail_, msg<"table_wait_at">(setting(value)), to_);
   }
 
   // A lock wins at a value if its slowest run beats the fastest run of every other lock.
@@ -196,8 +198,8 @@ class sweep_layout {
       if (winner == nullptr) continue;
       if (last != nullptr && found_.name(*last) != found_.name(*winner)) {
         to_.answers.push_back(
-            sentence_of({"sweep_winner_changes",
-                         {found_.name(*last), found_.name(*winner), last->sweep, winner->sweep}},
+            sentence_of(msg<"sweep_winner_changes">(found_.name(*last), found_.name(*winner),
+                                                    last->sweep, winner->sweep),
                         to_.in));
         to_.conclusion.push_back(to_.answers.back());
       }

@@ -6,6 +6,8 @@
 #include <span>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_comparison.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/language.hpp"
@@ -65,49 +67,50 @@ std::string value_list(const judged_values& all, language in) {
   if (all.size() == 1) return all.front().value;
   const std::string first = joined(std::span(all).first(all.size() - 1), &judged_value::value,
                                    in == language::chinese ? "、" : ", ");
-  return text_of({"sweep_and", {first, all.back().value}}, in);
+  return text_of(msg<"sweep_and">(first, all.back().value), in);
 }
 
-// The id of a message. REQUIRES: v.is_open().
-const char* why_open(const judged_value& v) {
+// REQUIRES: v.is_open().
+message why_open(const judged_value& v) {
   if (v.verdict.is() == grade::error) {
     const bool is_about_limit = v.verdict.findings().front().subject.starts_with("--");
-    return is_about_limit ? "sweep_open_metric" : "sweep_open_error";
+    return is_about_limit ? msg<"sweep_open_metric">() : msg<"sweep_open_error">();
   }
-  if (v.result->is_unmeasured()) return "sweep_not_run";
+  if (v.result->is_unmeasured()) return msg<"sweep_not_run">();
   const verdicts::obligation& deciding = v.verdict.findings().front();
-  if (deciding.is == verdicts::state::refuted) return "sweep_open_invalid";
+  if (deciding.is == verdicts::state::refuted) return msg<"sweep_open_invalid">();
   const bool is_limit = deciding.of == kind::limit && v.result->complete;
-  return is_limit ? "sweep_open_limit" : "sweep_open_unfinished";
+  return is_limit ? msg<"sweep_open_limit">() : msg<"sweep_open_unfinished">();
 }
 
 // "10s and 30s meet the requirements (30s with reservations)"
 std::string meeting_clause(const judged_values& meeting, bool are_all, language in) {
-  const char* const id = meeting.size() == 1 ? "sweep_meets"
-                         : are_all           ? "sweep_all_meet"
-                                             : "sweep_meet";
-  std::string text = text_of({id, {value_list(meeting, in)}}, in);
+  const auto clause = meeting.size() == 1 ? msg<"sweep_meets">
+                      : are_all           ? msg<"sweep_all_meet">
+                                          : msg<"sweep_meet">;
+  std::string text = text_of(clause(value_list(meeting, in)), in);
   const judged_values reserved = values_where(meeting, &judged_value::has_reservations);
   if (reserved.empty()) return text;
-  if (reserved.size() == meeting.size()) return text_of({"sweep_reserved", {text}}, in);
-  return text_of({"sweep_some_reserved", {text, value_list(reserved, in)}}, in);
+  if (reserved.size() == meeting.size()) return text_of(msg<"sweep_reserved">(text), in);
+  return text_of(msg<"sweep_some_reserved">(text, value_list(reserved, in)), in);
 }
 
 std::vector<std::string> requirement_clauses(const judged_values& all, language in) {
   const judged_values meeting = values_where(all, &judged_value::passes);
   const judged_values open = values_where(all, &judged_value::is_open);
   std::vector<std::string> clauses{
-      meeting.empty() ? text_of({open.empty() ? "sweep_none_meets" : "sweep_none_known", {}}, in)
-                      : meeting_clause(meeting, meeting.size() == all.size(), in)};
+      meeting.empty()
+          ? text_of(open.empty() ? msg<"sweep_none_meets">() : msg<"sweep_none_known">(), in)
+          : meeting_clause(meeting, meeting.size() == all.size(), in)};
   for (const auto& [word, values] : grouped_by_word(values_where(all, &judged_value::fails), in)) {
-    const char* const id = meeting.empty()      ? "sweep_failed"
-                           : values.size() == 1 ? "sweep_does_not"
-                                                : "sweep_do_not";
-    clauses.push_back(text_of({id, {value_list(values, in), word}}, in));
+    const auto clause = meeting.empty()      ? msg<"sweep_failed">
+                        : values.size() == 1 ? msg<"sweep_does_not">
+                                             : msg<"sweep_do_not">;
+    clauses.push_back(text_of(clause(value_list(values, in), word), in));
   }
-  const auto cause = [in](const judged_value& v) { return text_of({why_open(v), {}}, in); };
+  const auto cause = [in](const judged_value& v) { return text_of(why_open(v), in); };
   for (const auto& [why, values] : grouped_by(open, cause)) {
-    clauses.push_back(text_of({"sweep_cannot_tell", {value_list(values, in), why}}, in));
+    clauses.push_back(text_of(msg<"sweep_cannot_tell">(value_list(values, in), why), in));
   }
   return clauses;
 }
@@ -119,7 +122,7 @@ std::vector<std::string> verdict_clauses(const judged_values& all, language in) 
   std::vector<std::string> clauses;
   clauses.reserve(groups.size());
   for (const auto& [word, values] : groups) {
-    clauses.push_back(text_of({"sweep_word_at", {word, value_list(values, in)}}, in));
+    clauses.push_back(text_of(msg<"sweep_word_at">(word, value_list(values, in)), in));
   }
   return clauses;
 }
@@ -132,14 +135,14 @@ std::string reason_text(const judged_value& value, language in) {
   for (const verdicts::obligation& limit : v.obligations().only({kind::limit}).all()) {
     const std::string text = verdicts::sentence_of(limit, in);
     const bool is_of_first = limit.is == verdicts::state::proven && value.result->runs.size() > 1;
-    parts.push_back(is_of_first ? text_of({"sweep_first_run", {text}}, in) : text);
+    parts.push_back(is_of_first ? text_of(msg<"sweep_first_run">(text), in) : text);
   }
   return parts.empty() ? "-" : joined(distinct(parts), {}, semicolon(in));
 }
 
 sheet_table verdict_table(const std::string& lock, const std::string& key, const judged_values& all,
                           const findings& found, language in) {
-  sheet_table table{text_of({"sweep_verdicts", {lock}}, in),
+  sheet_table table{text_of(msg<"sweep_verdicts">(lock), in),
                     {{"", key, false},
                      {"", translated("safety", in), false},
                      {"", translated("verdict", in), false},
@@ -177,10 +180,11 @@ void add_limit_verdicts(const comparison& c, layout_parts& to) {
       clauses.front() = meeting_clause(meeting, false, to.in);
     } else if (meeting.empty()) {
       const bool is_known = values_where(rows, &judged_value::is_open).empty();
-      clauses.front() = text_of({is_known ? "limits_none_meets" : "limits_none_known", {}}, to.in);
+      clauses.front() =
+          text_of(is_known ? msg<"limits_none_meets">() : msg<"limits_none_known">(), to.in);
     }
     to.conclusion.push_back(
-        sentence_of({"closing_in", {name, joined(clauses, {}, semicolon(to.in))}}, to.in));
+        sentence_of(msg<"closing_in">(name, joined(clauses, {}, semicolon(to.in))), to.in));
     to.answers.insert(to.answers.begin(), to.conclusion.back());
   }
 }
@@ -196,7 +200,7 @@ void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts
         has_limits ? requirement_clauses(values, to.in) : verdict_clauses(values, to.in);
     if (clauses.empty()) continue;
     to.conclusion.push_back(sentence_of(
-        {"sweep_answer", {name, c.sweep_key, joined(clauses, {}, semicolon(to.in))}}, to.in));
+        msg<"sweep_answer">(name, c.sweep_key, joined(clauses, {}, semicolon(to.in))), to.in));
     const grade worst = joint_verdict(lock).is();
     if (has_limits || worst < grade::qualified) answers.emplace(worst, to.conclusion.back());
   }

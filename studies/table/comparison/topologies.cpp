@@ -1,4 +1,5 @@
 // The table of `--preset topologies`: success rate, TPS and samples by lock and cluster mode.
+#include "harness/base/messages/catalog_table.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
@@ -45,8 +46,8 @@ void add_topologies(const comparison& c, layout_parts& to) {
   }
   found.add_notes(to);
   to.charts = {std::move(chart)};
-  found.add_best(all, "tps", {"table_throughput", {}}, to);
-  found.add_best(all, latency_metric(all, "p99"), {"table_wait", {}}, to);
+  found.add_best(all, "tps", msg<"table_throughput">(), to);
+  found.add_best(all, latency_metric(all, "p99"), msg<"table_wait">(), to);
   found.add_verdicts(to);
 }
 

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/text/text.hpp"
 #include "studies/table/rows/columns.hpp"
 
@@ -52,47 +54,47 @@ bool is_violated(const row& r) {
   return r["violations"].value.value_or(0) > 0;
 }
 
-// The id of the sentence that a row is named in.
-std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
-  if (is_violated(r)) return "closing_violated";
-  if (r.stuck()) return "closing_stuck";
-  if (r.is_unmeasured()) return "closing_unmeasured";
-  if (!r.valid) return "closing_invalid";
-  if (r.is_control) return "closing_controls";
-  if (r.untested) return "closing_untested";
-  if (r.safety_class == "none") return "closing_no_safety";
-  if (r.is_bound(known_figure("tps"))) return "closing_bounds";
+// The sentence that a row is named in.
+std::optional<pattern<arg::text>> place_of(const row& r, bool ranks_differ, bool dies) {
+  if (is_violated(r)) return msg<"closing_violated">;
+  if (r.stuck()) return msg<"closing_stuck">;
+  if (r.is_unmeasured()) return msg<"closing_unmeasured">;
+  if (!r.valid) return msg<"closing_invalid">;
+  if (r.is_control) return msg<"closing_controls">;
+  if (r.untested) return msg<"closing_untested">;
+  if (r.safety_class == "none") return msg<"closing_no_safety">;
+  if (r.is_bound(known_figure("tps"))) return msg<"closing_bounds">;
   const bool fast = ranks_differ && r.rank == 1U && r.declares_safety();
-  if (dies) return fast ? "closing_soonest" : "";
+  if (dies) return fast ? std::optional(msg<"closing_soonest">) : std::nullopt;
   switch (waits_of(r)) {
-    case waits::even: return fast ? "closing_fast_even" : "closing_even";
-    case waits::uneven: return fast ? "closing_fast_uneven" : "closing_uneven";
-    case waits::unknown: return "closing_unknown";
+    case waits::even: return fast ? msg<"closing_fast_even"> : msg<"closing_even">;
+    case waits::uneven: return fast ? msg<"closing_fast_uneven"> : msg<"closing_uneven">;
+    case waits::unknown: return msg<"closing_unknown">;
   }
-  return "";
+  return std::nullopt;
 }
 
 // In the order of the sentences, and whether all rows are named.
 struct sentence_place {
-  std::string_view id;
+  pattern<arg::text> sentence;
   bool all = false;
   bool of_waits = false;
 };
 constexpr std::array places{
-    sentence_place{"closing_soonest"},
-    sentence_place{"closing_fast_even", false, true},
-    sentence_place{"closing_even", false, true},
-    sentence_place{"closing_fast_uneven", false, true},
-    sentence_place{"closing_uneven", false, true},
-    sentence_place{"closing_unknown"},
-    sentence_place{"closing_no_safety"},
-    sentence_place{"closing_controls"},
-    sentence_place{"closing_bounds"},
-    sentence_place{"closing_untested"},
-    sentence_place{"closing_violated", true},
-    sentence_place{"closing_stuck", true},
-    sentence_place{"closing_invalid", true},
-    sentence_place{"closing_unmeasured", true},
+    sentence_place{msg<"closing_soonest">},
+    sentence_place{msg<"closing_fast_even">, false, true},
+    sentence_place{msg<"closing_even">, false, true},
+    sentence_place{msg<"closing_fast_uneven">, false, true},
+    sentence_place{msg<"closing_uneven">, false, true},
+    sentence_place{msg<"closing_unknown">},
+    sentence_place{msg<"closing_no_safety">},
+    sentence_place{msg<"closing_controls">},
+    sentence_place{msg<"closing_bounds">},
+    sentence_place{msg<"closing_untested">},
+    sentence_place{msg<"closing_violated">, true},
+    sentence_place{msg<"closing_stuck">, true},
+    sentence_place{msg<"closing_invalid">, true},
+    sentence_place{msg<"closing_unmeasured">, true},
 };
 
 std::string with_figures(const row& r, const std::string& name, language in) {
@@ -100,14 +102,14 @@ std::string with_figures(const row& r, const std::string& name, language in) {
   if (!spread || !r["fairness"].value) return name;
   const std::string times = fmt::format("{}{:.1f}", r["p99"].censored ? "> " : "", *spread);
   return text_of(
-      {"closing_figures", {name, cell_text(known_figure("fairness"), r["fairness"]), times}}, in);
+      msg<"closing_figures">(name, cell_text(known_figure("fairness"), r["fairness"]), times), in);
 }
 
 std::string listed(std::vector<std::string> names, bool all, language in) {
   const std::size_t more = all || names.size() <= most_names ? 0 : names.size() - most_names;
   names.resize(names.size() - more);
   std::string text = joined(names, {}, in == language::chinese ? "、" : ", ");
-  if (more > 0) text = text_of({"closing_more", {text, fmt::format("{}", more)}}, in);
+  if (more > 0) text = text_of(msg<"closing_more">(text, more), in);
   return text;
 }
 
@@ -120,24 +122,24 @@ std::vector<std::string> sentences_of(const std::vector<const row*>& rows, bool 
   const bool dies =
       std::ranges::any_of(rows, [](const row* r) { return (*r)["recovery"].value.has_value(); });
   std::vector<std::string> all;
-  for (const auto& [id, names_all, of_waits] : places) {
+  for (const auto& [sentence, names_all, of_waits] : places) {
     std::vector<std::string> names;
     for (const row* r : rows) {
-      if (place_of(*r, ranks_differ, dies) != id) continue;
+      if (place_of(*r, ranks_differ, dies) != sentence) continue;
       std::string name = name_with_options(*r);
       if (on_many) name += fmt::format(" ({})", r->topology);
       names.push_back(rows.size() <= 2 && of_waits ? with_figures(*r, name, in) : name);
     }
     if (!names.empty()) {
-      all.push_back(text_of({std::string(id), {listed(std::move(names), names_all, in)}}, in));
+      all.push_back(text_of(sentence(listed(std::move(names), names_all, in)), in));
     }
   }
   for (const row* r : rows) {
-    if (const auto why = why_control_lost_none(*r, name_with_options(*r), in))
+    if (const auto why = why_control_lost_none(*r, name_with_options(*r)))
       all.push_back(text_of(*why, in));
   }
   if (!ranks_differ && std::ranges::count_if(rows, ranked) > 1) {
-    all.push_back(text_of({"closing_alike", {}}, in));
+    all.push_back(text_of(msg<"closing_alike">(), in));
   }
   return all;
 }
@@ -156,10 +158,10 @@ waits waits_of(const row& r) {
   return known ? waits::even : waits::unknown;
 }
 
-std::optional<message> why_control_lost_none(const row& r, const std::string& name, language in) {
+std::optional<message> why_control_lost_none(const row& r, const std::string& name) {
   if (!r.is_control || r["lost_updates"].value != 0) return std::nullopt;
-  const message why = r.protection.value_or(message{"verdict_blind_control", {}});
-  return message{"closing_control_lost_none", {name, text_of(why, in)}};
+  const message why = r.protection.value_or(msg<"verdict_blind_control">());
+  return msg<"closing_control_lost_none">(name, why);
 }
 
 bool is_sound(const row& r) {
@@ -182,8 +184,8 @@ std::string closing_text(const std::vector<row>& rows, language in) {
   for (const auto& [scenario, its] : groups) {
     std::vector<std::string> its_sentences = sentences_of(its, on_many, in);
     if (groups.size() > 1 && !its_sentences.empty()) {
-      its_sentences.front() =
-          text_of({"closing_in", {translated(scenario, in), std::move(its_sentences.front())}}, in);
+      its_sentences.front() = text_of(
+          msg<"closing_in">(translated(scenario, in), std::move(its_sentences.front())), in);
     }
     std::ranges::move(its_sentences, std::back_inserter(all));
   }

@@ -36,6 +36,6 @@ std::string closing_text(const std::vector<row>& rows, language in = language::e
 const row* best_of(const std::vector<row>& rows);
 
 // Nothing unless the row is a control that lost no update.
-std::optional<message> why_control_lost_none(const row& r, const std::string& name, language in);
+std::optional<message> why_control_lost_none(const row& r, const std::string& name);
 
 }  // namespace lockmark::report

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/base/messages/catalog_safety.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 
 namespace lockmark::report {
@@ -84,7 +85,7 @@ TEST(closing, never_praises_what_is_not_sound) {
       wrong = even_row("redis/setnx");
   violated["violations"] = {3};
   invalid.valid = false;
-  untested.untested = message{"untested_one_client", {}};
+  untested.untested = msg<"untested_one_client">();
   bound.bound = true;
   wrong.safety_class = "none";
   const std::vector<row> rows{violated, invalid, untested, bound, wrong};
@@ -121,7 +122,7 @@ TEST(closing, calls_none_fast_where_none_is) {
 TEST(closing, names_scenarios_and_topologies_where_there_are_several) {
   row alone = even_row("redis/lua"), dead = even_row("redis/lua"), elsewhere = dead;
   alone.scenario = "one_client";
-  alone.untested = message{"untested_one_client", {}};
+  alone.untested = msg<"untested_one_client">();
   EXPECT_THAT(closing_text({even_row("redis/lua"), alone}), Not(HasSubstr("Not tested")));
   EXPECT_THAT(closing_text({alone}), HasSubstr("Not tested: redis/lua"));
   dead.scenario = elsewhere.scenario = "holder_killed";

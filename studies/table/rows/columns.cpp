@@ -8,6 +8,7 @@
 
 #include "harness/analysis/diagnosis/cause.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/findings.hpp"
@@ -136,7 +137,7 @@ class metrics_layout {
       const bool alarms = f.of_verdict && r[f.name].value.value_or(0) > 0;
       return sheet_cell{.text = r.cell(f.name),
                         .shade = alarms ? tone::bad : tone::plain,
-                        .range = !grants.empty() ? text_of({"table_grants_beside", {grants}}, in_)
+                        .range = !grants.empty() ? text_of(msg<"table_grants_beside">(grants), in_)
                                  : has_range     ? range_text(r, f)
                                                  : ""};
     };
@@ -167,7 +168,7 @@ class metrics_layout {
     }
     add_text("lock", 0, [this](const row& r) {
       if (!r.has_unserved_clients()) return name_with_options(r);
-      return text_of({"table_unserved_mark", {name_with_options(r), r.cell("unserved_clients")}},
+      return text_of(msg<"table_unserved_mark">(name_with_options(r), r.cell("unserved_clients")),
                      in_);
     });
     const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
@@ -199,7 +200,7 @@ class metrics_layout {
   }
 
   std::vector<std::string> notes() const {
-    const std::string span = all_write_ ? text_of({"table_operation_columns", {}}, in_)
+    const std::string span = all_write_ ? text_of(msg<"table_operation_columns">(), in_)
                                         : translated(legend_of_span, in_);
     std::vector<std::string> all{span + (in_ == language::chinese ? "" : " ") +
                                  translated(legend, in_)};
@@ -208,13 +209,13 @@ class metrics_layout {
       if (!r.reimplements.empty()) copies.push_back(r.lock);
     }
     if (!copies.empty())
-      all.push_back(text_of({"table_reimplemented_rows", {joined(distinct(copies))}}, in_));
+      all.push_back(text_of(msg<"table_reimplemented_rows">(joined(distinct(copies))), in_));
     if (const std::string databases = databases_of(rows_); !databases.empty())
-      all.push_back(text_of({"table_writes_columns", {databases}}, in_));
+      all.push_back(text_of(msg<"table_writes_columns">(databases), in_));
     if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
-      all.push_back(text_of({"table_sold_out", {}}, in_));
-    for (const auto& [id, mark] : {std::pair{"table_pipelined_rows", &row::is_pipelined},
-                                   std::pair{"table_synced_rows", &row::syncs_to_disk}}) {
+      all.push_back(text_of(msg<"table_sold_out">(), in_));
+    for (const auto& [note, mark] : {std::pair{msg<"table_pipelined_rows">, &row::is_pipelined},
+                                     std::pair{msg<"table_synced_rows">, &row::syncs_to_disk}}) {
       std::vector<std::string> marked;
       for (const row& r : rows_) {
         if (r.*mark != true) continue;
@@ -226,16 +227,16 @@ class metrics_layout {
                               ? fmt::format(" ({}, {})", r.topology, scenario_text(r, in_))
                               : ""));
       }
-      if (!marked.empty()) all.push_back(text_of({id, {joined(distinct(marked))}}, in_));
+      if (!marked.empty()) all.push_back(text_of(note(joined(distinct(marked))), in_));
     }
     if (std::ranges::any_of(rows_, &row::has_unserved_clients))
-      all.push_back(sentence_of({"table_unserved_note", {}}, in_));
+      all.push_back(sentence_of(msg<"table_unserved_note">(), in_));
     if (std::ranges::any_of(rows_, has_refused_percentile)) {
-      all.push_back(text_of({"table_refused", {}}, in_));
+      all.push_back(text_of(msg<"table_refused">(), in_));
     }
     const auto refuses = [](const row& r) { return r["p50"].refused; };
     if (std::ranges::any_of(rows_, refuses) && !std::ranges::all_of(rows_, refuses)) {
-      all.push_back(text_of({"table_refusing_loses", {}}, in_));
+      all.push_back(text_of(msg<"table_refusing_loses">(), in_));
     }
     for (const row& r : rows_) {
       if (has_refused_percentile(r)) all.push_back(text_of(grants_note(r, rows_), in_));
@@ -264,7 +265,7 @@ class metrics_layout {
 
 sheet_table tps_table(const std::vector<row>& rows, const std::string& scenario, language in) {
   const std::vector<std::string> topologies = distinct(rows, &row::topology);
-  sheet_table table{text_of({"tps_by_lock", {translated(scenario, in)}}, in),
+  sheet_table table{text_of(msg<"tps_by_lock">(translated(scenario, in)), in),
                     {{"", translated("lock", in), false}}};
   for (const std::string& topology : topologies) table.columns.push_back({"", topology});
   for (const row& r : rows) {
@@ -337,8 +338,7 @@ std::vector<std::string_view> notable_costs(const std::vector<const row*>& rows)
 }
 
 std::string span_heading(const figure& f, bool writes, language in) {
-  if (writes && f.from == source::response)
-    return text_of({"table_acquire", {std::string(f.name)}}, in);
+  if (writes && f.from == source::response) return text_of(msg<"table_acquire">(f.name), in);
   const auto* const shown =
       std::ranges::find(headline_metrics, f.name, &headline_metric::of_writes);
   return metric_heading(writes && shown != headline_metrics.end() ? shown->name : f.name, in);

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
@@ -20,8 +22,24 @@ bool has_violations(const row* r) {
   return (*r)["violations"].value.value_or(0) > 0;
 }
 
+struct safety_class_text {
+  std::string_view name;
+  pattern<> meaning;
+  pattern<> what_breaks_it;
+};
+
 // The strongest first.
-constexpr std::array safety_classes{"transaction", "lease+token", "session", "best-effort"};
+constexpr std::array safety_classes{
+    safety_class_text{"transaction", msg<"class_transaction">, msg<"breaks_transaction">},
+    safety_class_text{"lease+token", msg<"class_lease+token">, msg<"breaks_lease+token">},
+    safety_class_text{"session", msg<"class_session">, msg<"breaks_session">},
+    safety_class_text{"best-effort", msg<"class_best-effort">, msg<"breaks_best-effort">},
+};
+
+constexpr missing_safety undeclared_safety{msg<"table_no_class">, msg<"table_no_class_label">};
+constexpr missing_safety unpromised_safety{msg<"table_no_guarantee">,
+                                           msg<"table_no_guarantee_label">};
+constexpr missing_safety untested_safety{msg<"table_not_tested">, msg<"table_not_tested_label">};
 
 bool was_tested(const row* r) {
   const verdicts::lock_state lock = r->lock_state();
@@ -50,14 +68,12 @@ bool omits_clients(const row& r, const figure& f) {
 
 void add_class_note(const std::vector<row>& rows, language in, layout_parts& to) {
   std::vector<std::string> meanings;
-  for (const std::string its_class : safety_classes) {
+  for (const auto& [its_class, meaning, what_breaks_it] : safety_classes) {
     if (std::ranges::count(rows, its_class, &row::shown_safety) == 0) continue;
-    meanings.push_back(text_of(
-        {"table_of_class", {translated(its_class, in), text_of({"class_" + its_class, {}}, in)}},
-        in));
+    meanings.push_back(text_of(msg<"table_of_class">(translated(its_class, in), meaning()), in));
   }
   if (!meanings.empty())
-    to.notes.push_back(sentence_of({"table_classes", {joined(meanings, {}, semicolon(in))}}, in));
+    to.notes.push_back(sentence_of(msg<"table_classes">(joined(meanings, {}, semicolon(in))), in));
 }
 
 bool mostly_refuses(const row* r) {
@@ -75,7 +91,7 @@ row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
 
 std::string value_with_unit(const row& r, const figure& f, language in) {
   const std::string value = r.cell(f.name) + (f.in == unit::rate ? " TPS" : "");
-  return often_fails(r) ? text_of({"table_at_success", {value, r.cell("success_rate")}}, in)
+  return often_fails(r) ? text_of(msg<"table_at_success">(value, r.cell("success_rate")), in)
                         : value;
 }
 
@@ -178,7 +194,7 @@ chart_series findings::series(const row& r) const {
   const auto backend = [](const row& of) { return of.lock.substr(0, of.lock.find('/')); };
   const std::string label = r.is_control
                                 ? fmt::format("{} ({})", name(r), translated("control", in_))
-                            : has_failed(r) ? text_of({"table_failed_label", {name(r)}}, in_)
+                            : has_failed(r) ? text_of(msg<"table_failed_label">(name(r)), in_)
                                             : name(r);
   // With only one backend, colors tell the locks apart instead.
   return {.name = label, .family = distinct(rows_, backend).size() > 1 ? backend(r) : ""};
@@ -193,10 +209,10 @@ bool findings::has_failed(const row& r) const {
   return failed_.contains(name(r));
 }
 
-std::string_view findings::missing_guarantee(const row& r) const {
-  if (!r.declares_safety()) return "table_no_class";
-  if (r.safety_class == "none") return "table_no_guarantee";
-  return tested_.contains(name(r)) ? "" : "table_not_tested";
+const missing_safety* findings::missing_guarantee(const row& r) const {
+  if (!r.declares_safety()) return &undeclared_safety;
+  if (r.safety_class == "none") return &unpromised_safety;
+  return tested_.contains(name(r)) ? nullptr : &untested_safety;
 }
 
 sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
@@ -215,7 +231,7 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   if (is_brief_ && cell.text.find("= ") == 1) cell.text.erase(2, 1);
   if (const std::string grants = grants_beside(*r, f); !grants.empty()) {
     has_grants_beside_ = true;
-    cell.text += is_brief_ ? " (" + grants + ")" : text_of({"table_grants_beside", {grants}}, in_);
+    cell.text += is_brief_ ? " (" + grants + ")" : text_of(msg<"table_grants_beside">(grants), in_);
   }
   if (is_page_ && value.value && !value.refused && f.in != unit::count && !omits_clients(*r, f)) {
     const interval runs = r->interval_of(f).value_or(interval{});
@@ -239,14 +255,14 @@ sheet_cell findings::exclusion_cell(const row_refs& rows) const {
 sheet_cell findings::safety_cell(const row_refs& rows) const {
   sheet_cell cell = exclusion_cell(rows);
   if (std::ranges::all_of(rows, &row::is_unmeasured)) return cell;
-  const std::string its_class = translated(rows.front()->shown_safety(), in_);
+  std::string its_class = translated(rows.front()->shown_safety(), in_);
   if (!is_brief_) {
     const std::string shown = rows.front()->shown_safety();
     // A page explains the classes in a note.
-    const bool in_words =
-        (is_markdown_ && std::ranges::count(safety_classes, shown) > 0) || shown == "none";
-    if (cell.text != its_class)
-      cell.text += ", " + (in_words ? text_of({"class_" + shown, {}}, in_) : its_class);
+    const auto* const known = std::ranges::find(safety_classes, shown, &safety_class_text::name);
+    if (is_markdown_ && known != safety_classes.end()) its_class = text_of(known->meaning(), in_);
+    if (shown == "none") its_class = text_of(msg<"class_none">(), in_);
+    if (cell.text != translated(shown, in_)) cell.text += ", " + its_class;
     const auto unfinished =
         std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
     if (unfinished != rows.end() && !(*unfinished)->is_unmeasured()) {
@@ -274,8 +290,7 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
 sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   std::vector<message> messages;
   for (const row* r : rows) {
-    if (r->complete && !r->valid)
-      messages.emplace_back("table_invalid_note", std::vector<std::string>{});
+    if (r->complete && !r->valid) messages.push_back(msg<"table_invalid_note">());
     for (const message& m : r->reasons) {
       if (needs_numbered_note(*r, m)) messages.push_back(m);
     }
@@ -295,80 +310,79 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   const row* const worst =
       std::ranges::max(rows, {}, [](const row* r) { return (*r)["unserved_clients"].value; });
   if (worst->has_unserved_clients())
-    text = text_of({"table_unserved_mark", {text, worst->cell("unserved_clients")}}, in_);
+    text = text_of(msg<"table_unserved_mark">(text, worst->cell("unserved_clients")), in_);
   return {text + (is_brief_ ? "" : numbered_.mark(messages))};
 }
 
 void findings::add_brief_notes(layout_parts& to) const {
   // The verdict and the safety column cover the other reasons.
-  const auto add = [&](const char* note, finding_type reason) {
+  const auto add = [&](pattern<arg::text> note, finding_type reason) {
     const row_refs rows = rows_where(rows_, [reason](const row* r) {
       return has_finding(r->reasons, reason) && !has_finding(r->reasons, finding_type::ended_early);
     });
     if (rows.empty()) return;
     const auto locks = distinct(rows, [this](const row* r) { return name(*r); });
-    const message several{"closing_more", {locks.front(), std::to_string(locks.size() - 1)}};
-    to.notes.push_back(
-        sentence_of({note, {locks.size() > 2 ? text_of(several, in_) : names(rows)}}, in_));
+    const message several = msg<"closing_more">(locks.front(), locks.size() - 1);
+    to.notes.push_back(sentence_of(note(locks.size() > 2 ? several : names(rows)), in_));
   };
-  add("short_starved", finding_type::client_starvation);
-  add("short_partly_checked", finding_type::partly_checked);
-  add("short_even_arrivals", finding_type::even_arrivals);
-  add("short_few_samples", finding_type::few_samples);
+  add(msg<"short_starved">, finding_type::client_starvation);
+  add(msg<"short_partly_checked">, finding_type::partly_checked);
+  add(msg<"short_even_arrivals">, finding_type::even_arrivals);
+  add(msg<"short_few_samples">, finding_type::few_samples);
 }
 
 void findings::add_notes(layout_parts& to) const {
   std::vector<std::string> modes;
   if (std::ranges::any_of(rows_, &row::writes))
-    to.notes.push_back(sentence_of({"table_writes", {databases_of(rows_)}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_writes">(databases_of(rows_)), in_));
   if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
-    to.notes.push_back(sentence_of({"table_sold_out", {}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_sold_out">(), in_));
   const auto sums_losses = [](const row& r) {
     return !r.is_control && r.runs.size() > 1 && r["lost_updates"].value > 0;
   };
   if (std::ranges::any_of(rows_, sums_losses))
-    to.notes.push_back(sentence_of({"table_summed_losses", {}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_summed_losses">(), in_));
   if (std::ranges::any_of(rows_, &row::is_control))
-    modes.push_back(sentence_of({"table_controls", {}}, in_));
-  if (has_pipelined_) modes.push_back(sentence_of({"table_pipelined", {}}, in_));
-  if (has_synced_) modes.push_back(sentence_of({"table_synced", {}}, in_));
+    modes.push_back(sentence_of(msg<"table_controls">(), in_));
+  if (has_pipelined_) modes.push_back(sentence_of(msg<"table_pipelined">(), in_));
+  if (has_synced_) modes.push_back(sentence_of(msg<"table_synced">(), in_));
   const auto is_low_peak = [](const row& r) {
     return has_finding(r.reasons, finding_type::low_peak);
   };
   if (is_brief_ && std::ranges::any_of(rows_, is_low_peak))
-    modes.push_back(sentence_of({"short_bound_peak", {}}, in_));
+    modes.push_back(sentence_of(msg<"short_bound_peak">(), in_));
   if (is_brief_ && !libraries_.empty()) {
-    modes.insert(
-        modes.begin(),
-        sentence_of({modes.empty() ? "short_reimplemented" : "mark_reimplemented", {}}, in_));
+    modes.insert(modes.begin(), sentence_of(modes.empty() ? msg<"short_reimplemented">()
+                                                          : msg<"mark_reimplemented">(),
+                                            in_));
   }
   if (!modes.empty()) to.notes.push_back(joined(modes, {}, " "));
   if (const row_refs refusing = rows_where(rows_, mostly_refuses);
       !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {
-    to.notes.push_back(sentence_of({"table_refusing_loses", {}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_refusing_loses">(), in_));
   }
-  if (!refused_.empty() && !is_brief_) to.notes.push_back(sentence_of({"table_refused", {}}, in_));
+  if (!refused_.empty() && !is_brief_) to.notes.push_back(sentence_of(msg<"table_refused">(), in_));
   for (const row* r : distinct(refused_)) {
     to.notes.push_back(sentence_of(grants_note(*r, rows_), in_));
   }
   if (std::ranges::any_of(rows_, &row::has_unserved_clients))
-    to.notes.push_back(sentence_of({"table_unserved_note", {}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_unserved_note">(), in_));
   if (is_brief_) {
-    if (has_grants_beside_) to.notes.push_back(sentence_of({"short_grants_beside", {}}, in_));
+    if (has_grants_beside_) to.notes.push_back(sentence_of(msg<"short_grants_beside">(), in_));
     add_brief_notes(to);
     return;
   }
   if (!libraries_.empty()) {
     const std::string list =
         joined(distinct(libraries_), {}, in_ == language::chinese ? "、" : ", ");
-    to.notes.push_back(sentence_of({"table_reimplemented", {list}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_reimplemented">(list), in_));
   }
   if (has_bounds_) {
     const std::string causes = joined(bound_causes_.all(), {}, semicolon(in_));
-    to.notes.push_back(sentence_of({"table_bounds", {causes}}, in_) + " " +
-                       sentence_of({"table_bounds_order", {}}, in_));
+    to.notes.push_back(sentence_of(msg<"table_bounds">(causes), in_) + " " +
+                       sentence_of(msg<"table_bounds_order">(), in_));
   }
-  if (has_timeouts_) to.notes.push_back(sentence_of({"table_timeouts", {}}, in_));
+  if (has_timeouts_) to.notes.push_back(sentence_of(msg<"table_timeouts">(), in_));
   if (is_page_) add_class_note(rows_, in_, to);
   std::size_t number = 0;
   for (const std::string& note : numbered_.all()) {
@@ -381,14 +395,14 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
   const row_refs level = level_with(&best, sorted, f);
   const std::string value = value_with_unit(best, f, in_);
   std::string text = level.empty()
-                         ? text_of({"table_best", {name(best), value}}, in_)
-                         : text_of({"table_level", {name(best), value, names(level)}}, in_);
+                         ? text_of(msg<"table_best">(name(best), value), in_)
+                         : text_of(msg<"table_level">(name(best), value, names(level)), in_);
   // A bound does not show that its lock is slower.
   row_refs bounds(sorted.begin() + 1, sorted.end());
   std::erase_if(bounds, [&](const row* r) {
     return !may_overtake(r, &best, f) || std::ranges::count(level, r) > 0;
   });
-  return bounds.empty() ? text : text_of({"table_may_be_faster", {text, names(bounds)}}, in_);
+  return bounds.empty() ? text : text_of(msg<"table_may_be_faster">(text, names(bounds)), in_);
 }
 
 row_refs findings::contenders(const row_refs& rows, const figure& f) const {
@@ -417,32 +431,32 @@ void findings::add_winner(const row_refs& rows, std::string_view metric, const m
   const bool has_rivals = distinct(sorted, [this](const row* r) { return name(*r); }).size() > 1;
   if (!has_rivals || !to.names_winners) return;
   const auto label = [this](const row* r) {
-    const std::string caveat(missing_guarantee(*r));
-    return caveat.empty() ? name(*r) : text_of({caveat + "_label", {name(*r)}}, in_);
+    const missing_safety* const caveat = missing_guarantee(*r);
+    return caveat == nullptr ? name(*r) : text_of(caveat->label(name(*r)), in_);
   };
-  const auto guaranteed =
-      std::ranges::find_if(sorted, [this](const row* r) { return missing_guarantee(*r).empty(); });
+  const auto guaranteed = std::ranges::find_if(
+      sorted, [this](const row* r) { return missing_guarantee(*r) == nullptr; });
   const row* const best = guaranteed == sorted.end() ? sorted.front() : *guaranteed;
   const row_refs level = level_with(best, sorted, f);
   std::string text = label(best);
-  if (level.size() == 1) text = text_of({"short_level", {text, name(*level.front())}}, in_);
-  if (level.size() > 1)
-    text = text_of({"short_level_many", {text, std::to_string(level.size())}}, in_);
+  if (level.size() == 1) text = text_of(msg<"short_level">(text, name(*level.front())), in_);
+  if (level.size() > 1) text = text_of(msg<"short_level_many">(text, level.size()), in_);
   if (best != sorted.front() && std::ranges::count(level, sorted.front()) == 0) {
     const bool is_second = sorted[1] == best || std::ranges::count(level, sorted[1]) > 0;
-    if (!level.empty()) text = text_of({"short_tie", {std::to_string(level.size() + 1)}}, in_);
-    text = text_of({is_second ? "short_then" : "short_with_class", {label(sorted.front()), text}},
-                   in_);
+    if (!level.empty()) text = text_of(msg<"short_tie">(level.size() + 1), in_);
+    text = text_of(
+        (is_second ? msg<"short_then"> : msg<"short_with_class">)(label(sorted.front()), text),
+        in_);
   }
   const row* const rival = unresolved_rival(sorted, f);
   if (rival != nullptr && rival != best && std::ranges::count(level, rival) == 0) {
-    text = text_of({"table_may_be_faster", {text, name(*rival)}}, in_);
+    text = text_of(msg<"table_may_be_faster">(text, name(*rival)), in_);
   }
   const row& flawed = often_fails(*sorted.front()) ? *sorted.front() : *best;
   if (often_fails(flawed)) {
-    text = text_of({"short_but_fails", {text, name(flawed), flawed.cell("success_rate")}}, in_);
+    text = text_of(msg<"short_but_fails">(text, name(flawed), flawed.cell("success_rate")), in_);
   }
-  to.answers.push_back(sentence_of({"closing_in", {text_of(subject, in_), text}}, in_));
+  to.answers.push_back(sentence_of(msg<"closing_in">(subject, text), in_));
 }
 
 void findings::add_best(const row_refs& rows, std::string_view metric, const message& subject,
@@ -451,17 +465,13 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   const figure& f = known_figure(metric);
   const row_refs sorted = contenders(rows, f);
   if (sorted.empty() || rows.size() < 2 || !to.names_winners) return;
-  const auto caveat = [this](const row* r) {
-    return text_of({std::string(missing_guarantee(*r)), {}}, in_);
-  };
-  const auto add = [&](const char* id, std::vector<std::string> values) {
-    to.conclusion.push_back(sentence_of({id, std::move(values)}, in_));
-  };
+  const auto caveat = [this](const row* r) { return missing_guarantee(*r)->reason(); };
+  const auto add = [&](const message& m) { to.conclusion.push_back(sentence_of(m, in_)); };
   row_refs guaranteed = sorted;
-  std::erase_if(guaranteed, [this](const row* r) { return !missing_guarantee(*r).empty(); });
+  std::erase_if(guaranteed, [this](const row* r) { return missing_guarantee(*r) != nullptr; });
   if (guaranteed.empty()) {
     const row* const best = sorted.front();
-    add("table_unguaranteed", {text_of(subject, in_), best_text({best}, f), caveat(best)});
+    add(msg<"table_unguaranteed">(subject, best_text({best}, f), caveat(best)));
     return;
   }
   std::vector<std::string> winners;
@@ -469,15 +479,15 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
     row_refs members = guaranteed;
     std::erase_if(members, [&](const row* r) { return r->safety_class != its_class; });
     winners.push_back(
-        text_of({"table_of_class", {best_text(members, f), translated(its_class, in_)}}, in_));
+        text_of(msg<"table_of_class">(best_text(members, f), translated(its_class, in_)), in_));
     to.classes.insert(its_class);
   }
-  add("table_by_class", {text_of(subject, in_), joined(winners, {}, semicolon(in_))});
-  std::set<std::string_view> mentioned;
+  add(msg<"table_by_class">(subject, joined(winners, {}, semicolon(in_))));
+  std::set<const missing_safety*> mentioned;
   for (const row* r : sorted) {
     if (r == guaranteed.front()) break;
     if (!mentioned.insert(missing_guarantee(*r)).second) continue;
-    add("table_faster", {name(*r), value_with_unit(*r, f, in_), caveat(r)});
+    add(msg<"table_faster">(name(*r), value_with_unit(*r, f, in_), caveat(r)));
   }
 }
 
@@ -488,66 +498,65 @@ void findings::add_failures(const row_refs& rows, const std::string& setting,
   if (failing.empty() || rows.size() < 2 || !to.names_winners) return;
   std::ranges::stable_sort(failing, {}, [](const row* r) { return (*r)["success_rate"].value; });
   const row& worst = *failing.front();
-  std::string text = text_of({"table_success_of", {name(worst), worst.cell("success_rate")}}, in_);
-  if (failing.size() > 1)
-    text = text_of({"verdict_more", {text, std::to_string(failing.size() - 1)}}, in_);
-  to.answers.push_back(sentence_of(setting.empty() ? message{"table_failures", {text}}
-                                                   : message{"table_failures_at", {setting, text}},
-                                   in_));
+  std::string text = text_of(msg<"table_success_of">(name(worst), worst.cell("success_rate")), in_);
+  if (failing.size() > 1) text = text_of(msg<"verdict_more">(text, failing.size() - 1), in_);
+  to.answers.push_back(sentence_of(
+      setting.empty() ? msg<"table_failures">(text) : msg<"table_failures_at">(setting, text),
+      in_));
   to.conclusion.push_back(to.answers.back());
 }
 
 void findings::add_class_limits(layout_parts& to) const {
   std::vector<std::string> limits;
-  for (const std::string its_class : safety_classes) {
-    if (!to.classes.contains(its_class)) continue;
-    const std::string what = text_of({"breaks_" + its_class, {}}, in_);
-    limits.push_back(text_of({"table_of_class", {what, translated(its_class, in_)}}, in_));
+  for (const auto& [its_class, meaning, what_breaks_it] : safety_classes) {
+    if (!to.classes.contains(std::string(its_class))) continue;
+    limits.push_back(
+        text_of(msg<"table_of_class">(what_breaks_it(), translated(its_class, in_)), in_));
   }
   if (limits.empty()) return;
   to.conclusion.push_back(
-      sentence_of({"table_class_limits", {joined(limits, {}, semicolon(in_))}}, in_));
+      sentence_of(msg<"table_class_limits">(joined(limits, {}, semicolon(in_))), in_));
 }
 
 void findings::add_unguaranteed(layout_parts& to) const {
-  const auto with_caveat = [this](std::string_view id) {
-    return rows_where(rows_,
-                      [&](const row* r) { return missing_guarantee(*r) == id && !r->is_control; });
+  const auto with_caveat = [this](const missing_safety& caveat) {
+    return rows_where(
+        rows_, [&](const row* r) { return missing_guarantee(*r) == &caveat && !r->is_control; });
   };
-  add_list(with_caveat("table_no_guarantee"), "closing_no_safety", to);
-  add_list(with_caveat("table_no_class"), "closing_undeclared", to);
+  add_list(with_caveat(unpromised_safety), msg<"closing_no_safety">, to);
+  add_list(with_caveat(undeclared_safety), msg<"closing_undeclared">, to);
 }
 
-void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) const {
-  if (!rows.empty()) to.conclusion.push_back(sentence_of({id, {names(rows)}}, in_));
+void findings::add_list(const row_refs& rows, pattern<arg::text> sentence, layout_parts& to) const {
+  if (!rows.empty()) to.conclusion.push_back(sentence_of(sentence(names(rows)), in_));
 }
 
 void findings::add_safety(layout_parts& to) const {
   add_class_limits(to);
   add_unguaranteed(to);
-  add_list(rows_where(rows_, std::mem_fn(&row::is_control)), "closing_controls", to);
+  add_list(rows_where(rows_, std::mem_fn(&row::is_control)), msg<"closing_controls">, to);
   for (const row& r : rows_) {
-    if (const auto why = why_control_lost_none(r, name(r), in_))
+    if (const auto why = why_control_lost_none(r, name(r)))
       to.conclusion.push_back(sentence_of(*why, in_));
   }
   if (failed_.empty() && !tested_.empty() && to.names_winners) {
-    to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
+    to.conclusion.push_back(sentence_of(msg<"table_held">(), in_));
   }
 }
 
 void findings::add_verdicts(layout_parts& to) const {
   add_safety(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
-  add_list(rows_where(rows_, has_violations), "closing_violated", to);
-  add_list(rows_where(rows_, std::mem_fn(&row::stuck)), "closing_stuck", to);
-  add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), "closing_unmeasured", to);
-  add_list(rows_where(rows_, [](const row* r) { return lacks_runs(*r); }), "closing_lacks_runs",
-           to);
+  add_list(rows_where(rows_, has_violations), msg<"closing_violated">, to);
+  add_list(rows_where(rows_, std::mem_fn(&row::stuck)), msg<"closing_stuck">, to);
+  add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), msg<"closing_unmeasured">, to);
+  add_list(rows_where(rows_, [](const row* r) { return lacks_runs(*r); }),
+           msg<"closing_lacks_runs">, to);
   add_list(rows_where(rows_,
                       [](const row* r) {
                         return !r->valid && !r->is_unmeasured() && !r->failed() && !lacks_runs(*r);
                       }),
-           "closing_invalid", to);
+           msg<"closing_invalid">, to);
   to.conclusion.insert(to.conclusion.end(), rest.begin(), rest.end());
 }
 

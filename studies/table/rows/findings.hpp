@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/messages/pattern.hpp"
 #include "harness/output/rows/row.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "studies/table/rows/footnotes.hpp"
@@ -48,6 +49,11 @@ std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
 // The row has results, but its later runs could not be made.
 bool lacks_runs(const row& r);
 
+struct missing_safety {
+  pattern<> reason;
+  pattern<arg::text> label;  // takes the name of the lock
+};
+
 class findings {
  public:
   findings(const std::vector<row>& rows, const layout_parts& form);
@@ -81,7 +87,7 @@ class findings {
   void add_failures(const row_refs& rows, const std::string& setting, layout_parts& to) const;
   // Says what breaks each class that add_best() has named.
   void add_class_limits(layout_parts& to) const;
-  void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
+  void add_list(const row_refs& rows, pattern<arg::text> sentence, layout_parts& to) const;
   // Lists the locks without a safety guarantee, and says so if there was no violation.
   void add_safety(layout_parts& to) const;
   // The same, and puts the locks that failed or have no valid result before the other sentences.
@@ -91,8 +97,8 @@ class findings {
 
  private:
   std::string names(const row_refs& rows) const;
-  // The id of the message that says why the lock has no safety guarantee; empty if it has one.
-  std::string_view missing_guarantee(const row& r) const;
+  // Why the lock has no safety guarantee; null if it has one.
+  const missing_safety* missing_guarantee(const row& r) const;
   void add_unguaranteed(layout_parts& to) const;
 
   void add_brief_notes(layout_parts& to) const;

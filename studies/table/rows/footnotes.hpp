@@ -24,15 +24,8 @@ class footnotes {
   std::vector<std::string> all() const;
 
  private:
-  struct note {
-    message lowest;
-    message highest;
-  };
-
-  std::size_t add(const message& m);
-
   language in_;
-  std::vector<note> notes_;
+  std::vector<message_range> notes_;
 };
 
 }  // namespace lockmark::report

@@ -12,10 +12,10 @@ using testing::HasSubstr;
 using testing::Not;
 
 TEST(language, numbers_keep_their_places) {
-  const message throttled{"throttled", {"3"}};
+  const message throttled = restored_message("throttled", {"3"});
   EXPECT_EQ(text_of(throttled, language::chinese), "CPU 配额使压测程序停顿 3 次");
   EXPECT_EQ(text_of(throttled), "the CPU quota throttled the load generator 3 times");
-  EXPECT_EQ(text_of({"of_a_newer_lockmark", {"3", "4"}}, language::chinese), "3 4");
+  EXPECT_EQ(text_of(restored_message("of_a_newer_lockmark", {"3", "4"}), language::chinese), "3 4");
   EXPECT_EQ(text_of("a sentence with {}", language::chinese), "a sentence with {}");
   EXPECT_EQ(translated("yes", language::chinese), "是");
   EXPECT_EQ(translated("redis/setnx", language::chinese), "redis/setnx");
@@ -48,7 +48,7 @@ TEST(language, every_reason_of_the_verdict_is_translated) {
     EXPECT_NE(chinese, english);
     for (const std::string& text : {english, chinese}) {
       EXPECT_THAT(text, Not(HasSubstr("{}"))) << r.id;
-      for (const std::string& value : r.values) EXPECT_THAT(text, HasSubstr(value));
+      for (const std::string& value : stored_values(r)) EXPECT_THAT(text, HasSubstr(value));
     }
   }
 }

@@ -4,6 +4,8 @@
 #include <tuple>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/text/text.hpp"
 #include "harness/output/verdict_view.hpp"
@@ -52,14 +54,13 @@ std::vector<std::string> finding_lines(const sheet& to) {
     std::erase_if(left, [&](const auto& o) { return finding_text(o, to) == text; });
     if (to.made_for == medium::markdown && !others.empty()) {
       lines.push_back(
-          text_of({"table_same_kind", {text, joined(distinct(others), {}, "; ")}}, to.in));
+          text_of(msg<"table_same_kind">(text, joined(distinct(others), {}, "; ")), to.in));
       continue;
     }
-    lines.push_back(
-        alike == 1 ? text : text_of({"verdict_more", {text, with_separators(alike - 1)}}, to.in));
+    lines.push_back(alike == 1 ? text : text_of(msg<"verdict_more">(text, alike - 1), to.in));
   }
   if (!left.empty()) {
-    lines.push_back(sentence_of({"short_findings", {with_separators(left.size())}}, to.in));
+    lines.push_back(sentence_of(msg<"short_findings">(left.size()), to.in));
   }
   return lines;
 }
@@ -73,18 +74,18 @@ std::string bounds_caveat(const std::vector<row>& rows, const sheet& to) {
     const bool is_own = r.bound ? r.affected.is_own_limit : has_own_limit;
     ++(is_own ? limited : disturbed);
   }
-  const char* const id = disturbed > limited ? "short_busy"
-                         : limited > 0       ? "short_generator"
-                                             : "short_low_peak";
-  const std::string text = sentence_of({id, {}}, to.in);
-  return to.is_brief ? sentence_of({"short_see_verbose", {text}}, to.in) : text;
+  const auto caveat = disturbed > limited ? msg<"short_busy">
+                      : limited > 0       ? msg<"short_generator">
+                                          : msg<"short_low_peak">;
+  const std::string text = sentence_of(caveat(), to.in);
+  return to.is_brief ? sentence_of(msg<"short_see_verbose">(text), to.in) : text;
 }
 
 void add_short_headline(const std::string& reason, sheet& to) {
   const std::string word = to.verdict.word(to.in);
-  const std::string start = text_of({"closing_in", {word, ""}}, to.in);
+  const std::string start = text_of(msg<"closing_in">(word, ""), to.in);
   std::string whole = reason.find(start) == std::string::npos ? start + reason : reason;
-  if (to.verdict.main_fact()) whole = sentence_of({"verdict_fact_first", {reason, word}}, to.in);
+  if (to.verdict.main_fact()) whole = sentence_of(msg<"verdict_fact_first">(reason, word), to.in);
   if (to.made_for == medium::markdown) {
     to.conclusion.add({.text = whole, .emphasis = word});
   } else if (to.is_brief || to.verdict.exit_status() == 0) {
@@ -113,10 +114,10 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
   } else if (to.verdict.main_fact()) {
     reason = text_of(if_passed, to.in);
     if (!caveats.empty()) {
-      reason = text_of({"short_fact_then", {caveats.front(), reason}}, to.in);
+      reason = text_of(msg<"short_fact_then">(caveats.front(), reason), to.in);
       caveats.erase(caveats.begin());
     } else if (std::ranges::none_of(rows, &row::is_control)) {
-      reason = text_of({"short_no_contention", {reason}}, to.in);
+      reason = text_of(msg<"short_no_contention">(reason), to.in);
     }
   }
   if (std::ranges::any_of(to.verdict.findings(), is_about_bound)) {

@@ -7,6 +7,8 @@
 #include <tuple>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/messages/catalog_table.hpp"
+#include "harness/base/messages/catalog_verdict.hpp"
 #include "harness/base/strings.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/language.hpp"
@@ -50,21 +52,24 @@ bool has_metric(const row_refs& rows, std::string_view name) {
 
 void add_fastest(const findings& found, const row_refs& rows, bool names_scenario,
                  layout_parts& to) {
-  const auto subject = [&](const std::string& id) {
-    return names_scenario ? message{id + "_in", {scenario_text(*rows.front(), to.in)}}
-                          : message{id, {}};
+  const auto subject = [&](pattern<> alone, pattern<arg::text> in_scenario) {
+    return names_scenario ? in_scenario(scenario_text(*rows.front(), to.in)) : alone();
   };
   if (has_metric(rows, "recovery")) {
-    found.add_winner(rows, "recovery", subject("table_recovery"), to);
+    found.add_winner(rows, "recovery", subject(msg<"table_recovery">, msg<"table_recovery_in">),
+                     to);
   } else if (std::ranges::any_of(rows, &row::at_rate)) {
     found.add_failures(rows, names_scenario ? scenario_text(*rows.front(), to.in) : "", to);
     const bool has_tail = has_metric(rows, latency_metric(rows, "p99"));
     found.add_best(rows, latency_metric(rows, has_tail ? "p99" : "p50"),
-                   subject(has_tail ? "table_wait" : "table_median"), to);
+                   has_tail ? subject(msg<"table_wait">, msg<"table_wait_in">)
+                            : subject(msg<"table_median">, msg<"table_median_in">),
+                   to);
   } else {
-    found.add_best(rows, "tps", subject("table_throughput"), to);
+    found.add_best(rows, "tps", subject(msg<"table_throughput">, msg<"table_throughput_in">), to);
     if (!names_scenario)
-      found.add_winner(rows, latency_metric(rows, "p99"), subject("table_wait"), to);
+      found.add_winner(rows, latency_metric(rows, "p99"),
+                       subject(msg<"table_wait">, msg<"table_wait_in">), to);
   }
 }
 
@@ -75,18 +80,19 @@ message held_count(const std::vector<row>& rows) {
   if (!rows.empty() && std::ranges::all_of(rows, is_as_expected)) {
     const bool has_loss =
         std::ranges::any_of(rows, [](const row& r) { return r["lost_updates"].value > 0; });
-    return {has_loss ? "short_controls_lost" : "short_none_lost", {}};
+    return has_loss ? msg<"short_controls_lost">() : msg<"short_none_lost">();
   }
   const std::vector<row_refs> locks = rows_by_lock(rows);
   const auto held = std::ranges::count_if(locks, [](const row_refs& lock) {
     return lock_state_of(joint_verdict(lock).obligations()) == verdicts::lock_state::held;
   });
-  const std::string all = with_separators(locks.size());
+  const std::size_t all = locks.size();
   if (held == 0)
-    return {std::ranges::any_of(rows, &row::failed) ? "short_no_lock_held" : "short_none_held", {}};
-  if (held < std::ssize(locks)) return {"short_some_held", {std::to_string(held), all}};
-  if (held == 1) return {"short_one_held", {}};
-  return held == 2 ? message{"short_both_held", {}} : message{"short_all_held", {all}};
+    return std::ranges::any_of(rows, &row::failed) ? msg<"short_no_lock_held">()
+                                                   : msg<"short_none_held">();
+  if (held < std::ssize(locks)) return msg<"short_some_held">(held, all);
+  if (held == 1) return msg<"short_one_held">();
+  return held == 2 ? msg<"short_both_held">() : msg<"short_all_held">(all);
 }
 
 bool fits_unsplit(const sheet_table& table, std::size_t width) {
@@ -141,12 +147,13 @@ void add_lowest_success(const std::vector<row>& rows, language in, sheet_section
   const auto success = [](const row& r) { return r["success_rate"].value.value_or(1); };
   const row& worst = *std::ranges::min_element(rows, {}, success);
   if (success(worst) >= 1) {
-    if (worst.writes()) to.add({sentence_of({"short_full_success", {}}, in), text_role::note});
+    if (worst.writes()) to.add({sentence_of(msg<"short_full_success">(), in), text_role::note});
     return;
   }
   const std::string name =
       name_with_options(worst) + (worst.sweep.empty() ? "" : ", ") + worst.sweep;
-  to.add({sentence_of({"short_success", {worst.cell("success_rate"), name}}, in), text_role::note});
+  to.add(
+      {sentence_of(msg<"short_success">(worst.cell("success_rate"), name), in), text_role::note});
 }
 
 }  // namespace
@@ -215,7 +222,7 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
   const std::vector<std::string> scenarios = distinct(rows, scenario_of);
   row_refs all;
   for (const std::string& scenario : scenarios) {
-    const message title{"closing_in", {translated("TPS versus latency", to.in), scenario}};
+    const message title = msg<"closing_in">(translated("TPS versus latency", to.in), scenario);
     sheet_chart chart{
         text_of(title, to.in), {"TPS", unit::rate}, {translated("p99 latency", to.in), unit::time}};
     row_refs its;
@@ -262,8 +269,9 @@ void add_answer(const std::vector<row>& rows, const layout_parts& parts, sheet& 
   std::vector<std::string> answers = parts.answers;
   if (answers.size() > most_answers && !parts.is_markdown) {
     answers.resize(most_answers - 1);
-    const std::string rest = with_separators(parts.answers.size() - answers.size());
-    answers.push_back(sentence_of({to.is_brief ? "short_answers" : "page_answers", {rest}}, to.in));
+    const std::size_t rest = parts.answers.size() - answers.size();
+    answers.push_back(
+        sentence_of((to.is_brief ? msg<"short_answers"> : msg<"page_answers">)(rest), to.in));
   }
   add_short_verdict(rows, held_count(rows), answers, to);
 }
@@ -283,8 +291,7 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
   section.add_all(parts.notes, text_role::note);
   const std::size_t dropped = parts.tables[0].columns.size() - table.columns.size();
   if (dropped > 1 || (dropped > 0 && !rows.front().sweep.empty())) {
-    section.add(
-        {sentence_of({"short_columns", {std::to_string(dropped)}}, to.in), text_role::note});
+    section.add({sentence_of(msg<"short_columns">(dropped), to.in), text_role::note});
   }
   if (std::ranges::count(table.columns, success, &sheet_column::name) == 0) {
     add_lowest_success(rows, to.in, section);
@@ -298,7 +305,7 @@ void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet&
       std::min(lines + 1 - screen_lines, table.rows.size() - fewest_screen_rows);
   keep_rows(table, parts.sources, table.rows.size() - omitted);
   section.blocks.front().content = std::move(table);
-  section.add({sentence_of({"short_rows", {with_separators(omitted)}}, to.in), text_role::note});
+  section.add({sentence_of(msg<"short_rows">(omitted), to.in), text_role::note});
 }
 
 }  // namespace lockmark::report

@@ -417,7 +417,8 @@ TEST(ranking, at_a_fixed_rate_is_by_success_and_then_by_latency) {
 TEST(repeats, give_the_violations_of_all_runs_in_their_verdict) {
   row violated = measured_row();
   violated["violations"] = {32};
-  violated.obligations.refute(verdicts::kind::exclusion, {"verdict_violations", {"32"}});
+  violated.obligations.refute(verdicts::kind::exclusion,
+                              restored_message("verdict_violations", {"32"}));
   EXPECT_EQ(merged({violated, violated}).verdict().headline(), "NOT HELD: 64 violations");
 }
 
