@@ -451,6 +451,10 @@ void runner::log(const std::string& line) {
   if (!is_brief(stderr, given_.output.verbose)) say(line);
 }
 
+void runner::say_instead_of_log(const std::string& line) {
+  if (is_brief(stderr, given_.output.verbose)) say(line);
+}
+
 bool runner::is_time_to_save() const {
   return now() >= next_save_;
 }
@@ -537,8 +541,8 @@ void runner::name_saved_results() {
   if (is_interrupted()) {
     say(fmt::format("To continue:\n  {} {} --resume {}", own_name(context_), command_,
                     shell_word(folder)));
-  } else if (is_brief(stderr, given_.output.verbose) && std::filesystem::exists(page, ignored)) {
-    say("Report: " + printable(page.string()));
+  } else if (std::filesystem::exists(page, ignored)) {
+    say_instead_of_log("Report: " + printable(page.string()));
   }
 }
 

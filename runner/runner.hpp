@@ -104,6 +104,8 @@ class runner {
   void say(const std::string& line);
   // The same for set-up, method and single steps. A terminal shows them only with --verbose.
   void log(const std::string& line);
+  // A line that is shown only where log() shows nothing.
+  void say_instead_of_log(const std::string& line);
 
   // Shows the results so far in the live report and in the metrics. It renders nothing on this
   // thread, so a run may be in progress. Returns them as those of an unfinished command.

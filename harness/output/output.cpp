@@ -58,10 +58,12 @@ void add_headline(sheet& to) {
 }
 
 void add_missing_findings(sheet& to) {
-  std::set<std::string> stated = stated_ids(to);
+  const std::set<std::string> stated = stated_ids(to);
+  std::set<std::string> reasons;
   std::size_t added = 0;
   for (const verdicts::obligation& o : to.verdict.findings()) {
-    if (!stated.insert(id_of(o)).second || says(to.conclusion, id_of(o))) continue;
+    const std::string why = text_of(o.why);
+    if (stated.contains(id_of(o)) || (!why.empty() && !reasons.insert(why).second)) continue;
     to.conclusion.add({"note: " + verdicts::sentence_of(o, to.in), text_role::line},
                       {.id = id_of(o)});
     if (++added == most_extra_findings) return;
@@ -87,8 +89,7 @@ std::vector<test_case> junit_cases(const output& result) {
 }
 
 std::string id_of(const verdicts::obligation& o) {
-  const std::string why = text_of(o.why);
-  return why.empty() || o.of == verdicts::kind::limit ? verdicts::sentence_of(o) : why;
+  return verdicts::sentence_of(o);
 }
 
 void add_verdict(sheet& to) {

@@ -38,7 +38,7 @@ struct output {
 
 sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
 
-// The id of a block that states a finding or a limit. Findings with the same reason share one.
+// The id of a block that states a finding or a limit.
 std::string id_of(const verdicts::obligation& o);
 
 // Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.

@@ -74,6 +74,14 @@ bool is_brief(std::FILE* stream, bool verbose) {
   return !verbose && (always_brief() || isatty(descriptor_of(stream)) == 1);
 }
 
+void print_detail(const std::string& text, bool verbose) {
+  if (!is_brief(stderr, verbose)) print_message(text);
+}
+
+void print_unless_in_summary(const std::string& text, bool verbose) {
+  print_detail(text, verbose || !is_brief(stdout, verbose));
+}
+
 std::string rendered(const report::output& result, std::string_view format, bool verbose) {
   return report::render(result, format,
                         {width_of(stdout), style_of(screen_of(stdout)), is_brief(stdout, verbose)});

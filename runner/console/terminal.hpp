@@ -38,6 +38,11 @@ bool& always_brief();
 // Whether the stream gets only the answer. Without --brief, pipes and files get everything.
 bool is_brief(std::FILE* stream, bool verbose);
 
+// As print_message(), for a line that the full output has and a brief one does not need.
+void print_detail(const std::string& text, bool verbose);
+// The same for a line that the result repeats. It is left out only if the result is brief too.
+void print_unless_in_summary(const std::string& text, bool verbose);
+
 // Whether both streams lead to the same terminal, pipe or file.
 bool share_destination(std::FILE* one, std::FILE* other);
 

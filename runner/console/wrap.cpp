@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "harness/output/sheet/sheet.hpp"
 #include "harness/output/text/text.hpp"
 #include "runner/console/terminal.hpp"
 
@@ -38,6 +39,11 @@ std::string wrap_columns(std::string_view text, std::size_t width) {
 void print_columns(std::string_view text) {
   const bool terminal = isatty(STDOUT_FILENO) == 1;
   print_result(terminal ? wrap_columns(text, width_of(stdout)) : std::string(text));
+}
+
+void print_listing(const report::sheet& summary, std::string_view full, bool verbose) {
+  if (!is_brief(stdout, verbose)) return print_columns(full);
+  print_result(report::sheet_summary(summary, width_of(stdout)));
 }
 
 }  // namespace lockmark::cli

@@ -16,7 +16,7 @@ lockmark_library(lm_capacity OPTIMIZE Og
     measure/study_sweep.cpp report/saved_study.cpp report/prometheus.cpp report/report_chart.cpp
     report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp
     report/report_brief.cpp report/report_output.cpp report/report_pages.cpp
-    report/report_growth.cpp report/report_summary.cpp
+    report/report_summary.cpp
   USES lm_capacity_search lm_runner)
 
 lockmark_test(capacity_test

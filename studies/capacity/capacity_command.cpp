@@ -19,6 +19,7 @@
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/lock_names.hpp"
 #include "studies/capacity/answer/answer.hpp"
+#include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/capacity_rows.hpp"
 #include "studies/capacity/capacity_runs.hpp"
 #include "studies/capacity/report/prometheus.hpp"
@@ -169,11 +170,9 @@ class capacity_command_run {
       lines.push_back(printable(fmt::format("NO. {} {}", a->reason, a->fix)));
     }
     if (lines.empty()) return;
-    if (is_brief(stderr, given_.output.verbose)) {
-      const std::string whose = lines.size() == all.size() ? "" : " for " + printable(lock);
-      return runner_.say("NO" + whose +
-                         ": the keys are too busy. Measuring for the plan; Ctrl-C stops.");
-    }
+    const std::string whose = lines.size() == all.size() ? "" : " for " + printable(lock);
+    runner_.say_instead_of_log("NO" + whose +
+                               ": the keys are too busy. Measuring for the plan; Ctrl-C stops.");
     runner_.log(lines.size() == all.size() ? lines.front()
                                            : printable(lock) + ": " + lines.front());
     runner_.log("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
@@ -255,23 +254,18 @@ class capacity_command_run {
     found.is_complete = true;
   }
 
-  // The result repeats the problem, so one screen does not need this line. --quiet keeps it.
-  void log_problem(const std::string& line) const {
-    const bool verbose = given_.output.verbose;
-    if (!is_brief(stderr, verbose) || !is_brief(stdout, verbose)) print_message(line);
-  }
-
   // One row that cannot be measured does not stop the others.
   void study_row(std::size_t index, capacity::findings& found) {
     std::optional<capacity_runs> made;
     const auto end_early = [&](const std::exception& error, int status) {
       const std::string why = without_logins(error.what());
       runner_.clear_progress();
-      if (!runner::is_interrupted() || made) log_problem("lockmark: " + why);
+      if (!runner::is_interrupted() || made)
+        print_unless_in_summary("lockmark: " + why, given_.output.verbose);
       found.ended_early = {.why = why, .exit_status = status};
       const auto a = capacity::answer_to(found);
       if (!a || a->reason.find(why) == std::string::npos) {
-        found.notes.push_back(fmt::format("Ended early: {}.", why));
+        found.notes.push_back(capacity::ended_early_note(why));
       }
     };
     try {
@@ -296,8 +290,9 @@ class capacity_command_run {
       end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
     }
     if (const auto why = capacity::why_unconfirmed(found); why && why->cause == "floor") {
-      log_problem(
-          fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run));
+      print_unless_in_summary(
+          fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run),
+          given_.output.verbose);
     }
     const std::vector<report::recorded_run> none;
     note_runs(made ? made->made() : none, found);

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <map>
 
+#include "harness/output/sheet/sheet.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
 #include "runner/jobs/job_template.hpp"
@@ -114,28 +115,19 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
   return runs.finish(whole);
 }
 
-void print_one_line_each(const std::vector<claims::claim>& all) {
-  constexpr std::string_view ellipsis = "...";
-  const std::size_t width = std::max<std::size_t>(width_of(stdout), 20);
-  for (const claims::claim& c : all) {
-    std::string line = fmt::format("{:3}  {}", c.id, c.says);
-    if (line.size() > width) {
-      line.resize(line.rfind(' ', width - ellipsis.size()));
-      line += ellipsis;
-    }
-    fmt::print("{}\n", line);
-  }
-  fmt::print("\nName a claim to see its whole statement and its prediction.\n");
-}
-
 int print_list(const claims_options& g) {
-  if (g.ids.empty() && is_brief(stdout, g.output.verbose)) {
-    print_one_line_each(chosen(g));
-    return 0;
-  }
+  constexpr std::size_t id_width = 5;
+  report::sheet summary;
+  report::sheet_section& statements = summary.add_section();
+  std::string full;
   for (const claims::claim& c : chosen(g)) {
-    print_columns(fmt::format("{:3}  {}\n     predicted: {}\n", c.id, c.says, c.predicts));
+    statements.add(
+        {.text = c.says, .role = report::text_role::fact, .label = c.id, .label_width = id_width},
+        {.most_lines = 1});
+    full += fmt::format("{:3}  {}\n     predicted: {}\n", c.id, c.says, c.predicts);
   }
+  summary.conclusion.add({"Name a claim to see its whole statement and its prediction."});
+  print_listing(summary, full, g.output.verbose || !g.ids.empty());
   return 0;
 }
 

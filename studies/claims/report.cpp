@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <memory>
 
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/output/data/record.hpp"
+#include "harness/output/provenance.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "harness/output/verdict_view.hpp"
-#include "studies/claims/summary.hpp"
 
 namespace lockmark::claims {
 namespace {
@@ -69,19 +71,20 @@ std::string runs_text(const tested& t) {
   return fmt::format("{} to {} runs of each experiment", least, most);
 }
 
+report::sheet_cell verdict_cell(const tested& t) {
+  const std::string verdict(name_of(t.verdict.is));
+  const bool is_open = t.verdict.is == answer::inconclusive;
+  return {verdict, is_open ? report::tone::doubtful : report::tone::plain, verdict};
+}
+
 report::sheet_table verdicts_table(const std::vector<tested>& all) {
   report::sheet_table table{"",
                             {{"", "claim", false},
                              {"", "statement", false, true},
                              {"", "verdict", false},
                              {"", "evidence", false, true}}};
-  for (const tested& t : all) {
-    const std::string verdict(name_of(t.verdict.is));
-    const report::tone shade =
-        t.verdict.is == answer::inconclusive ? report::tone::doubtful : report::tone::plain;
-    table.rows.push_back(
-        {{t.what.id}, {t.what.says}, {verdict, shade, verdict}, {t.verdict.because}});
-  }
+  for (const tested& t : all)
+    table.rows.push_back({{t.what.id}, {t.what.says}, verdict_cell(t), {t.verdict.because}});
   return table;
 }
 
@@ -116,13 +119,13 @@ std::string verdict_sentence(const tested& t) {
                      t.verdict.because);
 }
 
+std::string title_of(const tested& t) {
+  return fmt::format("Claim {}: {}.", t.what.id, t.what.says);
+}
+
 void add_claim(const tested& t, const std::string& program, report::sheet& to) {
   constexpr std::size_t indent = 2;
-  const bool is_terminal = to.made_for == medium::terminal;
-  report::sheet_section& section =
-      to.add_section(is_terminal ? fmt::format("Claim {}: {}.", t.what.id, t.what.says)
-                                 : fmt::format("{}. {}", t.what.id, t.what.says),
-                     to.made_for == medium::html);
+  report::sheet_section section;
   section.add({.text = verdict_sentence(t), .emphasis = std::string(name_of(t.verdict.is))});
   section.add({.text = "Prediction: " + t.what.predicts, .indent = indent});
   section.add({.text = "Explanation: " + t.what.mind, .indent = indent});
@@ -136,33 +139,75 @@ void add_claim(const tested& t, const std::string& program, report::sheet& to) {
   section.add_table(experiments_table(t));
   section.add_all(report::provenance_lines(origin_of(t.found)), report::text_role::line);
   // Pages are shared, so they do not have the path of this user's program.
-  section.add({.text = "To reproduce:",
-               .command = is_terminal ? command_for(t.what, program) : command_for(t.what)});
+  section.add({.text = "To reproduce:", .command = command_for(t.what)}, {medium::pages});
+  section.add({.text = "To reproduce:", .command = command_for(t.what, program)}, {medium::text});
+  const std::string heading = fmt::format("{}. {}", t.what.id, t.what.says);
+  to.add_section(title_of(t), false, medium::text).blocks = section.blocks;
+  to.add_section(heading, false, medium::markdown).blocks = section.blocks;
+  to.add_section(heading, true, medium::html).blocks = section.blocks;
 }
 
-void add_brief_claim(const tested& t, report::sheet& to) {
-  report::sheet_section& section =
-      to.add_section(fmt::format("Claim {}: {}.", t.what.id, t.what.says));
-  section.add({.text = t.what.mind, .indent = 2});
-  to.conclusion.add({verdict_sentence(t)});
+void add_summary_of_one(const tested& t, report::sheet& to) {
+  to.add_section(title_of(t), false, medium::summary).add({.text = t.what.mind, .indent = 2});
+  to.conclusion.add({verdict_sentence(t)}, {medium::summary});
   if (t.verdict.explanation.empty()) return;
-  to.conclusion.add({fmt::format("Explanation: {}.", name_of(t.verdict.explained))});
+  to.conclusion.add({fmt::format("Explanation: {}.", name_of(t.verdict.explained))},
+                    {medium::summary});
+}
+
+constexpr std::array worst_first{answer::refuted, answer::inconclusive, answer::depends,
+                                 answer::confirmed};
+
+template <class Predicate>
+std::vector<std::string> ids_where(const std::vector<tested>& all, Predicate wanted) {
+  std::vector<std::string> ids;
+  for (const tested& t : all) {
+    if (wanted(t.verdict)) ids.push_back(t.what.id);
+  }
+  return ids;
+}
+
+// A line for each verdict, such as "2 refuted: 1b, 4b", and for the explanations that are in doubt.
+std::vector<std::string> tally(const std::vector<tested>& all) {
+  std::vector<std::string> lines;
+  for (const answer a : worst_first) {
+    const auto ids = ids_where(all, [a](const judgement& j) { return j.is == a; });
+    if (!ids.empty())
+      lines.push_back(fmt::format("{} {}: {}", ids.size(), name_of(a), joined(ids)));
+  }
+  for (const answer a : worst_first) {
+    const auto ids = ids_where(
+        all, [a](const judgement& j) { return !j.explanation.empty() && j.explained == a; });
+    if (ids.empty() || a == answer::confirmed) continue;
+    lines.push_back(fmt::format("Explanation {}: {}", name_of(a), joined(ids)));
+  }
+  return lines;
+}
+
+// The confirmed statements come last.
+void add_statements(const std::vector<tested>& all, report::sheet& to) {
+  report::sheet_table table{
+      "", {{"", "claim", false}, {"", "verdict", false}, {"", "statement", false, true}}};
+  for (const answer a : worst_first) {
+    for (const tested& t : all) {
+      if (t.verdict.is == a) table.rows.push_back({{t.what.id}, verdict_cell(t), {t.what.says}});
+    }
+  }
+  const auto note = [](const std::vector<std::size_t>& omitted) {
+    return fmt::format("... and {}.", counted(omitted.size(), "more claim"));
+  };
+  report::sheet_section& section = to.add_section("", false, medium::summary);
+  section.add_table(std::move(table), {.level = report::priority::shortened, .note = note});
+  section.add({"See --verbose for the evidence.", report::text_role::note});
 }
 
 void fill_claims(const std::vector<tested>& all, const std::string& program, report::sheet& to) {
   to.title = "Claims about distributed locks";
-  if (to.is_brief && all.size() == 1) {
-    add_brief_claim(all.front(), to);
-    return;
-  }
-  if (to.is_brief || to.made_for == medium::html) {
-    to.conclusion.add_all(tally(all), report::text_role::line);
-  }
-  if (to.is_brief) {
-    if (!all.empty()) to.sections.push_back(first_statements(all, to.width));
-    return;
-  }
-  if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(all));
+  to.conclusion.add_all(tally(all), report::text_role::line,
+                        {all.size() == 1 ? medium::html : medium::html | medium::summary});
+  if (all.size() == 1) add_summary_of_one(all.front(), to);
+  if (all.size() > 1) add_statements(all, to);
+  to.add_section().add_table(verdicts_table(all), {medium::pages});
   for (const tested& t : all) add_claim(t, program, to);
 }
 

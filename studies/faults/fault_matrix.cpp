@@ -13,11 +13,11 @@ namespace lockmark::report {
 
 namespace {
 
-std::string theory_of(const stored::fault::prediction& p) {
+std::string predicted_time(const stored::fault::prediction& p) {
   if (!p.least_ns) return "";
-  if (!p.most_ns) return "never: " + p.why;
-  if (p.least_ns == p.most_ns) return fmt::format("{}: {}", duration_text(*p.least_ns), p.why);
-  return fmt::format("{} to {}: {}", duration_text(*p.least_ns), duration_text(*p.most_ns), p.why);
+  if (!p.most_ns) return "never";
+  if (p.least_ns == p.most_ns) return duration_text(*p.least_ns);
+  return fmt::format("{} to {}", duration_text(*p.least_ns), duration_text(*p.most_ns));
 }
 
 void add_reason(fault_cell& cell, const std::string& reason) {
@@ -85,9 +85,10 @@ void add_run(fault_cell& cell, const recorded_run& run) {
   if (took.censored)
     cell.unrecovered_ns =
         std::max<std::int64_t>(cell.unrecovered_ns, std::llround(took.value.value_or(0)));
-  cell.theory = theory_of(last.predicted);
+  cell.predicted = predicted_time(last.predicted);
+  cell.predicted_why = last.predicted.why;
   if (last.agrees == true) ++cell.agreeing;
-  if (!cell.theory.empty() && !last.agrees) ++cell.not_observed;
+  if (!cell.predicted.empty() && !last.agrees) ++cell.not_observed;
 }
 
 }  // namespace
@@ -106,7 +107,7 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
     fresh.name = name_with_options(lock);
     fresh.client_file = lock.client_file;
     fresh.is_external = lock.is_external();
-    fresh.is_reimplemented = !runs[i].run.reimplements.empty();
+    if (!runs[i].run.reimplements.empty()) fresh.reimplemented = lock.lock;
     fresh.topology = runs[i].run.topology;
     auto cell = std::ranges::find_if(cells, [&fresh](const fault_cell& c) {
       return c.scenario == fresh.scenario && c.name == fresh.name && c.topology == fresh.topology;

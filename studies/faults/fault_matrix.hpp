@@ -23,7 +23,7 @@ struct fault_cell {
   std::string name;  // the same for people, with the name of an external client
   std::string client_file;
   bool is_external = false;
-  bool is_reimplemented = false;
+  std::string reimplemented;  // the lock without its options, if it imitates a library
   std::string topology;
   provenance origin;
   std::uint64_t runs = 0;
@@ -39,7 +39,8 @@ struct fault_cell {
   std::vector<std::optional<std::int64_t>> recoveries_ns;
   bool has_upper_bounds = false;    // among recoveries_ns
   std::int64_t unrecovered_ns = 0;  // the longest that a run without a recovery waited for it
-  std::string theory;               // "1.5 s: the rest of the lease of 2 s"; empty: none
+  std::string predicted;            // the recovery time, such as "1.5 s"; empty: none
+  std::string predicted_why;        // "the rest of the lease of 2 s"
   std::uint64_t agreeing = 0;       // of recoveries_ns, those that agree with it
   // Of recoveries_ns, those that would have come after the end of their run; the rest disagree.
   std::uint64_t not_observed = 0;
@@ -56,6 +57,8 @@ struct fault_cell {
 
 // In the order of the runs. Throws usage_error if a run.json is incomplete.
 std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs);
+
+tone shade_of(const fault_cell& c);
 
 // The longest recovery, a lower bound if the load ended first, or "never" for a stuck lock. Empty
 // without a fault.

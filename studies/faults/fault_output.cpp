@@ -48,10 +48,6 @@ std::string next_grant_text(const fault_cell& c) {
                      c.recoveries_ns.size() > 1 && !c.has_upper_bounds ? "at most " : "", recovery);
 }
 
-tone shade_of(const fault_cell& c) {
-  return tone_of(verdicts::conclude(c.obligations));
-}
-
 // Two at once, of that those without the paused or dead holder, and what a fence would have done.
 std::string overlaps_text(const fault_cell& c) {
   std::string text = fmt::format(
@@ -66,13 +62,16 @@ std::string overlaps_text(const fault_cell& c) {
   return text;
 }
 
+std::string theory_of(const fault_cell& c) {
+  return c.predicted.empty() ? "" : c.predicted + ": " + c.predicted_why;
+}
+
 std::string theory_text(const fault_cell& c) {
-  const auto colon = c.theory.find(": ");  // between the time and the reason
-  std::string text = fmt::format("predicted recovery time: {} ({} of {}", c.theory.substr(0, colon),
+  std::string text = fmt::format("predicted recovery time: {} ({} of {}", c.predicted,
                                  c.agreeing, counted(c.recoveries_ns.size(), "run"));
   text += c.recoveries_ns.size() == 1 ? " matches" : " match";
   if (c.not_observed > 0) text += fmt::format(", {} ended too early to check", c.not_observed);
-  return text + (colon == std::string::npos ? ")" : "). Reason" + c.theory.substr(colon));
+  return text + "). Reason: " + c.predicted_why;
 }
 
 // "2/3 violated, 1.5 s"
@@ -142,14 +141,14 @@ void add_scenario_table(const std::vector<fault_cell>& cells, sheet_section& to)
                           {with_separators(c.stale_accesses)},
                           {c.fenced ? "would reject stale accesses" : "no token"},
                           {recovery_text(c)},
-                          {c.theory},
-                          {c.theory.empty() ? "" : agreeing}});
+                          {theory_of(c)},
+                          {c.predicted.empty() ? "" : agreeing}});
     for (const std::string& reason : c.reasons) {
       notes.push_back(fmt::format("{} on {}: {}", c.name, c.topology, reason));
     }
   }
-  to.add_table(std::move(table));
-  to.add_all(notes, text_role::note);
+  to.add_table(std::move(table), {medium::pages});
+  to.add_all(notes, text_role::note, {medium::pages});
 }
 
 std::vector<std::string> details_of(const fault_cell& c) {
@@ -160,7 +159,7 @@ std::vector<std::string> details_of(const fault_cell& c) {
   }
   if (c.lost_updates > 0) all.push_back(counted(c.lost_updates, "lost update"));
   all.insert(all.end(), c.reasons.begin(), c.reasons.end());
-  if (!c.theory.empty()) all.push_back(theory_text(c));
+  if (!c.predicted.empty()) all.push_back(theory_text(c));
   return all;
 }
 
@@ -168,9 +167,10 @@ void add_scenario_paragraphs(const std::vector<fault_cell>& cells, sheet_section
   for (const fault_cell& c : cells) {
     to.add({.text = fmt::format("{} on {}: {}", c.name, c.topology, verdict_text(c)),
             .shade = shade_of(c),
-            .indent = lock_indent});
+            .indent = lock_indent},
+           {medium::text});
     for (const std::string& detail : details_of(c))
-      to.add({.text = detail, .indent = figure_indent});
+      to.add({.text = detail, .indent = figure_indent}, {medium::text});
   }
 }
 
@@ -184,46 +184,35 @@ void add_scenario_timelines(const std::vector<fault_cell>& cells, sheet_section&
   }
 }
 
-void fill_brief(const std::vector<fault_cell>& cells, std::size_t skipped, sheet& to) {
-  add_brief_results(cells, to);
-  if (skipped > 0) {
-    to.add_section().add({"Some scenarios did not run. The report says which, and why."});
-  }
-  add_fault_answer(cells, to);
-}
-
 void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::string>& skipped,
                  sheet& to) {
-  if (to.is_brief) return fill_brief(cells, skipped.size(), to);
-  const bool is_page = to.made_for == medium::html;
-  const bool is_terminal = to.made_for == medium::terminal;
   to.title = "Locks under faults";
   to.method = provenance_lines(combined(distinct(cells, &fault_cell::origin)));
-  add_fault_answer(cells, to);
-  if (to.made_for != medium::markdown) add_worst_timeline(cells, to);
-  if (!is_terminal) {
-    sheet_section& matrices = to.add_section();
-    for (const std::string& backend : distinct(cells, backend_name)) {
-      matrices.add_table(matrix_table(cells, backend));
-    }
-    if (is_page) {
-      matrices.add(
-          {"Each cell has the result and the recovery: the longest time from a fault until its "
-           "keys were granted again. Timelines omit holds that began before the measurement, "
-           "except around a violation.",
-           text_role::note});
-    }
+  add_fault_summary(cells, to);
+  sheet_section& matrices = to.add_section("", false, medium::pages);
+  for (const std::string& backend : distinct(cells, backend_name)) {
+    matrices.add_table(matrix_table(cells, backend));
   }
+  matrices.add(
+      {"Each cell has the result and the recovery: the longest time from a fault until its "
+       "keys were granted again. Timelines omit holds that began before the measurement, "
+       "except around a violation.",
+       text_role::note},
+      {medium::html});
   for (const std::string& scenario : distinct(cells, &fault_cell::scenario)) {
     std::vector<fault_cell> its = cells;
     std::erase_if(its, [&](const fault_cell& c) { return c.scenario != scenario; });
-    const bool is_folded = is_page && cells.size() > 1;
-    sheet_section& details =
-        to.add_section(is_page ? "Details of " + scenario : scenario, is_folded);
-    (is_terminal ? add_scenario_paragraphs : add_scenario_table)(its, details);
-    if (is_folded) add_scenario_timelines(its, details);
+    sheet_section& details = to.add_section(scenario, false, medium::text | medium::markdown);
+    add_scenario_paragraphs(its, details);
+    add_scenario_table(its, details);
+    sheet_section& page = to.add_section("Details of " + scenario, cells.size() > 1, medium::html);
+    add_scenario_table(its, page);
+    if (page.is_folded) add_scenario_timelines(its, page);
   }
-  to.add_section("Skipped scenarios").add_all(skipped, text_role::item);
+  if (skipped.empty()) return;
+  to.add_section("Skipped scenarios", false, medium::full).add_all(skipped, text_role::item);
+  to.add_section().add({"Some scenarios did not run. The report says which, and why."},
+                       {medium::summary});
 }
 
 record cell_fields(const fault_cell& c) {
@@ -240,7 +229,7 @@ record cell_fields(const fault_cell& c) {
                 {"stale_accesses", c.stale_accesses},
                 {"fenced", c.fenced},
                 {"recoveries_ns", std::move(recoveries)},
-                {"theory", text_or_null(c.theory)},
+                {"theory", text_or_null(theory_of(c))},
                 {"agreeing", c.agreeing},
                 {"not_observed", c.not_observed},
                 {"stale_tokens", c.stale_tokens},
@@ -268,6 +257,10 @@ test_case case_of_cell(const fault_cell& cell) {
 }
 
 }  // namespace
+
+tone shade_of(const fault_cell& c) {
+  return tone_of(verdicts::conclude(c.obligations));
+}
 
 std::string recovery_text(const fault_cell& c) {
   if (c.recoveries_ns.empty()) return "";

@@ -9,13 +9,10 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/run/hold_timeline.hpp"
-#include "harness/output/text/wrap.hpp"
 #include "harness/output/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
-
-constexpr std::size_t most_result_lines = 12;
 
 // From worst to best.
 enum class cell_result : std::uint8_t {
@@ -123,56 +120,54 @@ std::string tally_text(const cells_by_result& groups) {
   return "In total: " + joined(groups, count) + ".";
 }
 
-sheet_table result_table(const std::vector<fault_cell>& cells) {
+// The summary has a table, or else a line such as "violated: a, b and 7 more" for each result.
+void add_results(const std::vector<fault_cell>& cells, const cells_by_result& groups, sheet& to) {
+  constexpr std::size_t most_named = 20;
+  sheet_section& section = to.add_section("", false, medium::summary);
   const bool is_by_lock = share_one(cells, &fault_cell::scenario);
   sheet_table table{"",
                     {{"", is_by_lock ? "lock" : "scenario", false},
                      {"", "result", false},
                      {"", "violations"},
                      {"", "recovery"}}};
-  for (const auto& [result, group] : by_result(cells)) {
+  placement of_table{.level = priority::optional};
+  for (const auto& [result, group] : groups) {
+    const std::string word = word_of(result);
+    sheet_list names{.lead = sheet_text{word + ": ", text_role::line, shade_of(*group.front())}};
     for (const fault_cell* c : group) {
-      table.rows.push_back({{cell_label(*c, cells)},
-                            {word_of(result), tone_of(verdicts::conclude(c->obligations))},
+      const std::string label = cell_label(*c, cells);
+      names.items.push_back({{label}});
+      table.rows.push_back({{label},
+                            {word, shade_of(*c)},
                             {with_separators(c->violations)},
                             {recovery_text(*c) + (c->has_invalid_timings ? " (INVALID)" : "")}});
     }
+    section.add_list(std::move(names),
+                     {.id = word, .level = priority::shortened, .most = most_named});
+    of_table.covers.push_back(word);
   }
-  return table;
+  section.add_table(std::move(table), std::move(of_table));
 }
 
-// "violated: a, b and 7 more", with as many names as fit.
-std::string result_list(const cells_by_result::value_type& group,
-                        const std::vector<fault_cell>& all, std::size_t width, std::size_t height) {
-  std::string names;
-  std::string text = fmt::format("{}: {}", word_of(group.first), group.second.size());
-  std::size_t left = group.second.size();
-  for (const fault_cell* c : group.second) {
-    names += (names.empty() ? "" : ", ") + cell_label(*c, all);
-    std::string longer = fmt::format("{}: {}", word_of(group.first), names);
-    if (--left > 0) longer += fmt::format(" and {} more", left);
-    if (terminal_lines(longer, width).size() > height) break;
-    text = std::move(longer);
+void add_worst_timeline(const cells_by_result& groups, sheet& to) {
+  for (const auto& [result, group] : groups) {
+    for (const fault_cell* c : group) {
+      if (c->holders.lanes.empty()) continue;
+      return to.add_section().add_timeline(
+          c->holders,
+          {.in = medium::summary | medium::text | medium::html, .level = priority::optional});
+    }
   }
-  return text;
 }
 
-std::size_t height_on_screen(const sheet& s) {
-  return static_cast<std::size_t>(std::ranges::count(sheet_terminal(s, s.width), '\n'));
-}
-
-}  // namespace
-
-void add_fault_answer(const std::vector<fault_cell>& cells, sheet& to) {
-  if (cells.empty()) return;
-  const cells_by_result groups = by_result(cells);
+void add_fault_answer(const std::vector<fault_cell>& cells, const cells_by_result& groups,
+                      sheet& to) {
   const std::string word = to.verdict.word();
   const std::string answer = answer_sentence(cells, *groups.begin()->second.front(), to.verdict);
-  const bool is_page = to.made_for == medium::html;
   to.has_headline = !answer.empty();
   if (to.has_headline) {
     to.conclusion.add({.text = word + ": " + answer,
-                       .role = is_page ? text_role::headline : text_role::paragraph,
+                       .role = text_role::headline,
                        .shade = tone_of(to.verdict),
                        .emphasis = word});
   }
@@ -180,7 +175,7 @@ void add_fault_answer(const std::vector<fault_cell>& cells, sheet& to) {
   add_unfinished_work(to.verdict, to.conclusion);
   std::vector<std::string> copies;
   for (const fault_cell& c : cells) {
-    if (c.is_reimplemented) copies.push_back(c.lock.substr(0, c.lock.find(' ')));
+    if (!c.reimplemented.empty()) copies.push_back(c.reimplemented);
   }
   if (copies.empty()) return;
   to.conclusion.add({"Reimplemented, without the library's own retries after a fault: " +
@@ -188,29 +183,15 @@ void add_fault_answer(const std::vector<fault_cell>& cells, sheet& to) {
                      text_role::note});
 }
 
-void add_worst_timeline(const std::vector<fault_cell>& cells, sheet& to) {
-  for (const auto& [result, group] : by_result(cells)) {
-    for (const fault_cell* c : group) {
-      if (!c->holders.lanes.empty()) return to.add_section().add_timeline(c->holders);
-    }
-  }
-}
+}  // namespace
 
-void add_brief_results(const std::vector<fault_cell>& cells, sheet& to) {
+void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to) {
   if (cells.empty()) return;
-  // Tries a timeline with a table, then the table alone, and then a list for each result.
-  add_worst_timeline(cells, to);
-  to.add_section().add_table(result_table(cells));
-  for (; !to.sections.empty(); to.sections.erase(to.sections.begin())) {
-    if (height_on_screen(to) <= most_result_lines + 2) return;
-  }
   const cells_by_result groups = by_result(cells);
-  sheet_section& lists = to.add_section();
-  for (const auto& group : groups) {
-    lists.add({result_list(group, cells, std::min<std::size_t>(to.width, 100) - 2,
-                           most_result_lines / groups.size()),
-               text_role::line, tone_of(verdicts::conclude(group.second.front()->obligations))});
-  }
+  to.summary_lines = 20;
+  add_fault_answer(cells, groups, to);
+  add_worst_timeline(groups, to);
+  add_results(cells, groups, to);
 }
 
 }  // namespace lockmark::report

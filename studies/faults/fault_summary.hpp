@@ -7,13 +7,8 @@
 
 namespace lockmark::report {
 
-// Names the worst result, and counts the others.
-void add_fault_answer(const std::vector<fault_cell>& cells, sheet& to);
-
-// The timeline of the worst result that has one.
-void add_worst_timeline(const std::vector<fault_cell>& cells, sheet& to);
-
-// All results in at most 14 lines, the worst first.
-void add_brief_results(const std::vector<fault_cell>& cells, sheet& to);
+// The conclusion, which names the worst result and counts the others, the timeline of the worst
+// result that has one, and the summary's list of results.
+void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to);
 
 }  // namespace lockmark::report

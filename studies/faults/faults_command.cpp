@@ -9,6 +9,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/console/wrap.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/saving/hidden_values.hpp"
@@ -20,18 +21,6 @@
 
 namespace lockmark::cli {
 namespace {
-
-int print_scenario_names() {
-  auto names = distinct(workloads::fault_catalogue(), &workloads::scenario::name);
-  std::ranges::sort(names);
-  const std::size_t rows = (names.size() + 1) / 2;
-  names.resize(2 * rows);
-  for (std::size_t r = 0; r < rows; ++r) fmt::print("{:<30}{}\n", names[r], names[rows + r]);
-  fmt::print(
-      "\n--verbose describes these scenarios. To run one:\n"
-      "  lockmark faults holder_paused --locks redis/lua\n");
-  return 0;
-}
 
 std::vector<std::string_view> known_scenarios() {
   return distinct(workloads::fault_catalogue(), &workloads::scenario::name);
@@ -59,10 +48,24 @@ std::string explanation_of(std::string_view scenario) {
   return all;
 }
 
-int print_scenarios() {
-  for (const std::string_view name : known_scenarios()) {
-    fmt::print("{}\n{}", name, explanation_of(name));
-  }
+// The summary has only the names, in two columns.
+int print_scenarios(bool verbose) {
+  constexpr std::size_t column_width = 30;
+  std::vector<std::string_view> names = known_scenarios();
+  std::string full;
+  for (const std::string_view name : names)
+    full += fmt::format("{}\n{}", name, explanation_of(name));
+  std::ranges::sort(names);
+  const std::size_t rows = (names.size() + 1) / 2;
+  names.resize(2 * rows);
+  report::sheet summary;
+  report::sheet_section& list = summary.add_section();
+  for (std::size_t r = 0; r < rows; ++r)
+    list.add({fmt::format("{:<{}}{}", names[r], column_width, names[rows + r])});
+  summary.conclusion.add({"--verbose describes these scenarios. To run one:"});
+  summary.conclusion.add(
+      {.text = "", .indent = 2, .command = "lockmark faults holder_paused --locks redis/lua"});
+  print_listing(summary, full, verbose);
   return 0;
 }
 
@@ -122,9 +125,8 @@ int run_scenarios(const context& c, fault_request g, runner& runs) {
   check_lock_patterns(c.known, g.locks);
   runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
-  if (trials.empty() || !is_brief(stderr, g.output.verbose)) {
-    for (const std::string& line : skipped) print_message("skipped for " + printable(line));
-  }
+  for (const std::string& line : skipped)
+    print_detail("skipped for " + printable(line), g.output.verbose || trials.empty());
   check_trials(c.known, g, trials, runs);
   series_progress& progress = runs.use_progress_bar();
   progress.set_runs_in_all(trials.size());
@@ -180,9 +182,7 @@ report::output open_faults(const std::filesystem::path& file) {
 }
 
 int run_faults(const context& c, const fault_request& g) {
-  if (g.scenarios.empty()) {
-    return is_brief(stdout, g.output.verbose) ? print_scenario_names() : print_scenarios();
-  }
+  if (g.scenarios.empty()) return print_scenarios(g.output.verbose);
   runner runs(c, g, "faults");
   return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, g, runs); });
 }

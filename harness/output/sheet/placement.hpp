@@ -56,7 +56,7 @@ struct placement {
   std::size_t fewest = 1;             // rows or items, however long the summary is
   std::size_t most = no_limit;        // rows or items, even if there is room
   std::size_t most_lines = no_limit;  // of a text or of each item, even if there is room
-  omission_note note{};               // replaces the usual count
+  omission_note note{};               // replaces the usual count; for a table, it may be empty
 };
 
 }  // namespace lockmark::report

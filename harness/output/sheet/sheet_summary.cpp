@@ -168,6 +168,7 @@ class summary_fitter {
     kept.apply_to(table.row_headings);
     const message count = msg<"short_rows">(kept.omitted().size());
     table.notes.push_back(place.note ? place.note(kept.omitted()) : sentence_of(count, whole_.in));
+    std::erase(table.notes, "");
   }
 
   void cut_items(const placement& place, sheet_list& list) const {

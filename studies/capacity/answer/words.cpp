@@ -37,6 +37,10 @@ std::string followed_by(const std::string& first, const std::string& second) {
   return first.empty() || second.empty() ? first + second : first + " " + second;
 }
 
+std::string ended_early_note(const std::string& why) {
+  return fmt::format("Ended early: {}.", why);
+}
+
 std::string seconds_text(double s) {
   return report::duration_text(std::llround(std::clamp(s, 0.0, 1e9) * 1e9));
 }

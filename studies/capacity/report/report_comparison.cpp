@@ -10,15 +10,15 @@
 #include "harness/output/provenance.hpp"
 #include "harness/output/text/formats.hpp"
 #include "harness/output/verdict_view.hpp"
-#include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
-#include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_ledger.hpp"
 #include "studies/capacity/report/report_pages.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {
 namespace {
+
+using report::medium;
 
 // Two targets of one kind have the same topology, but not the same address.
 std::string row_label(const study_list& studies, const saved_study& study) {
@@ -48,27 +48,25 @@ std::string common_reason(const study_list& studies) {
 }
 
 void add_common_answer(const study_list& studies, report::sheet& to) {
+  constexpr std::size_t most_named_in_summary = 3;
   const saved_study& first = studies.front();
-  const std::string reason = common_reason(studies);
-  const bool has_question = first.has_question();
-  if (has_question) {
-    add_answer(
-        first,
-        fmt::format("{} Wanted: {}.{}", verdicts_text(studies, to.is_brief ? 3 : studies.size()),
-                    question_of(first), reason.empty() ? "" : " " + reason),
-        to);
-  } else {
-    to.conclusion.add(
+  if (!first.has_question()) {
+    return to.conclusion.add(
         {fmt::format("The highest rates with {}.", joined(first.objectives, {}, " and ")),
-         report::text_role::headline});
+         report::text_role::headline},
+        {medium::full});
   }
+  const std::string wanted = " Wanted: " + question_of(first) + ".";
+  add_answer({.text = verdicts_text(studies, studies.size()) + wanted,
+              .brief = verdicts_text(studies, most_named_in_summary) + wanted},
+             {common_reason(studies)}, to);
 }
 
 void add_answers(const study_list& studies, report::sheet& to) {
   const std::string reason = common_reason(studies);
   const bool has_question = studies.front().has_question();
-  add_common_answer(studies, to);
-  to.conclusion.add({workload_of(studies.front())});
+  std::vector<std::string> shown{reason};
+  to.conclusion.add({workload_of(studies.front())}, {medium::full});
   for (const saved_study& study : studies) {
     std::vector<std::string> parts;
     if (has_question) {
@@ -80,11 +78,14 @@ void add_answers(const study_list& studies, report::sheet& to) {
     for (const std::string& note : study.notes) parts.push_back(note);
     std::erase(parts, "");
     if (parts.empty()) continue;
+    shown.insert(shown.end(), parts.begin(), parts.end());
     const std::string label = row_label(studies, study);
     to.conclusion.add({.text = label + ": " + joined(parts, {}, " "),
                        .role = report::text_role::item,
-                       .emphasis = label});
+                       .emphasis = label},
+                      {medium::full});
   }
+  cover_quoted(shown, medium::full, studies, to);
 }
 
 std::string cause_text(const saved_study& study) {
@@ -95,15 +96,19 @@ std::string cause_text(const saved_study& study) {
 
 report::sheet_table comparison_table(const study_list& studies) {
   const bool has_question = studies.front().has_question();
-  report::sheet_table table{
-      .title = "",
-      .columns = {{"", "lock", false}, {"", "sustains"}, {"", "limit"}, {"", "limited by", false}},
-      .range_note = "The ranges are 95 % intervals.",
-      .keeps_ranges = true};
+  // The summary needs their room for the answer.
+  const medium of_details = has_question ? medium::full : medium::all;
+  report::sheet_table table{.title = "",
+                            .columns = {{"", "lock", false},
+                                        {"", "sustains"},
+                                        {.group = "", .name = "limit", .in = of_details},
+                                        {"", "limited by", false}},
+                            .range_note = "The ranges are 95 % intervals.",
+                            .keeps_ranges = true};
   if (has_question) {
     table.columns.insert(table.columns.begin() + 1, {"", "answer", false});
     table.columns.push_back({"", "shards"});
-    table.columns.push_back({"", "per server"});
+    table.columns.push_back({.group = "", .name = "per server", .in = of_details});
     table.columns.push_back({"", "servers"});
   }
   for (const saved_study& study : studies) {
@@ -133,11 +138,18 @@ report::sheet_table comparison_table(const study_list& studies) {
   return table;
 }
 
-void remove_column(const char* name, report::sheet_table& from) {
-  const auto column = std::ranges::find(from.columns, name, &report::sheet_column::name);
-  if (column == from.columns.end()) return;
-  for (auto& row : from.rows) row.erase(row.begin() + (column - from.columns.begin()));
-  from.columns.erase(column);
+// One row for each study, and one column for each wanted rate.
+report::sheet_table growth_comparison(const study_list& studies) {
+  report::sheet_table table{"", {{"", "lock", false}}};
+  for (const saved_growth& rate : studies.front().growth)
+    table.columns.push_back({"", as_rate_with_unit(rate.wanted_per_s), false});
+  for (const saved_study& study : studies) {
+    std::vector<report::sheet_cell>& cells = table.rows.emplace_back();
+    cells.push_back({row_label(studies, study)});
+    for (const saved_growth& rate : study.growth) cells.push_back({rate.answer.verdict});
+    cells.resize(table.columns.size());
+  }
+  return table;
 }
 
 double sustained_per_s(const saved_study& study) {
@@ -153,41 +165,42 @@ study_list worst_first(const study_list& studies) {
   return sorted;
 }
 
-void fill_brief_comparison(const study_list& studies, report::sheet& to) {
+void add_worst_locks(const study_list& sorted, report::sheet& to) {
   constexpr std::size_t most_rows = 8;
+  report::placement place{.in = medium::summary, .most = most_rows};
+  place.note = [all = sorted.size()](const std::vector<std::size_t>& omitted) {
+    return fmt::format("The worst {} of {} locks (--verbose has all)", all - omitted.size(), all);
+  };
+  to.add_section().add_table(comparison_table(sorted), place);
+  place.note = [](const std::vector<std::size_t>&) { return std::string(); };
+  if (!sorted.front().growth.empty()) to.add_section().add_table(growth_comparison(sorted), place);
+}
+
+// The summary lists the worst locks first, and has the reason and the fix of only the worst.
+void add_summary(const study_list& studies, report::sheet& to) {
   const study_list sorted = worst_first(studies);
   const saved_study& worst = sorted.front();
-  const bool has_question = worst.has_question();
-  report::sheet_table table = comparison_table(sorted);
-  if (has_question) {
-    remove_column("limit", table);
-    remove_column("per server", table);
-  }
-  if (sorted.size() > most_rows) {
-    table.title =
-        fmt::format("The worst {} of {} locks (--verbose has all)", most_rows, sorted.size());
-    table.rows.resize(most_rows);
-  }
-  std::vector<std::string> labels;
-  labels.reserve(table.rows.size());
-  for (const auto& cells : table.rows) labels.push_back(cells.front().text);
-  to.add_section().add_table(std::move(table));
-  if (!worst.growth.empty()) to.add_section().add_table(growth_comparison(sorted, labels));
-  to.add_section().add({workload_of(worst)});
-  if (has_question) {
-    add_common_answer(studies, to);
-    if (common_reason(studies).empty()) {
-      to.conclusion.add({row_label(studies, worst) + ": " + worst.answer.reason});
-    }
-    add_next_step(worst.answer, to, "Next, for " + row_label(studies, worst));
+  add_worst_locks(sorted, to);
+  to.add_section().add({workload_of(worst)}, {medium::summary});
+  add_summary_notes(sorted, to);
+  std::vector<std::string> shown{worst.answer.fix};
+  // The table has each answer, which stands for its reason.
+  for (const saved_study& study : studies) shown.push_back(study.answer.reason);
+  if (worst.has_question()) {
+    const std::string label = row_label(studies, worst);
+    if (common_reason(studies).empty())
+      to.conclusion.add({label + ": " + worst.answer.reason}, {medium::summary});
+    add_next_step(worst.answer, to, "Next, for " + label);
   } else {
     const saved_study& best = *std::ranges::max_element(studies, {}, sustained_per_s);
     const std::string word = to.verdict.exit_status() == 0 ? "" : to.verdict.word() + ". ";
     const std::string lead = sustained_per_s(best) > 0 ? "Highest rate: " : "";
-    to.conclusion.add({word + lead + summary_of(best).front(), report::text_role::headline,
-                       report::tone_of(to.verdict)});
+    shown.push_back(summary_of(best).front());
+    to.conclusion.add(
+        {word + lead + shown.back(), report::text_role::headline, report::tone_of(to.verdict)},
+        {medium::summary});
   }
-  add_brief_notes(sorted, to);
+  cover_quoted(shown, medium::summary, studies, to);
 }
 
 void add_curves(const study_list& studies, bool of_server, report::sheet& to) {
@@ -203,17 +216,19 @@ void add_curves(const study_list& studies, bool of_server, report::sheet& to) {
     chart.series.back().name = row_label(studies, study);
     has_points = has_points || !chart.series.back().points.empty();
   }
-  if (has_points) to.add_section().add_chart(std::move(chart));
+  if (has_points)
+    to.add_section().add_chart(std::move(chart), {of_server ? medium::pages : medium::full});
 }
 
 }  // namespace
 
 void fill_comparison(const study_list& studies, report::sheet& to) {
-  if (to.is_brief) return fill_brief_comparison(studies, to);
   to.title = "Capacity for " + studies.front().scenario;
   to.starts_with_conclusion = true;
+  add_common_answer(studies, to);
   add_answers(studies, to);
-  to.add_section().add_table(comparison_table(studies));
+  add_summary(studies, to);
+  to.add_section().add_table(comparison_table(studies), {medium::full});
   add_curves(studies, false, to);
   std::vector<report::provenance> origins;
   for (const saved_study& study : studies) {
@@ -221,7 +236,7 @@ void fill_comparison(const study_list& studies, report::sheet& to) {
     origins.push_back(study.origin);
   }
   to.add_method(report::provenance_lines(report::combined(origins)));
-  if (to.made_for != report::medium::terminal) add_curves(studies, true, to);
+  add_curves(studies, true, to);
   for (const saved_study& study : studies) add_details(study, row_label(studies, study) + ": ", to);
 }
 

@@ -12,7 +12,6 @@
 #include "harness/output/text/text.hpp"
 #include "studies/capacity/report/report_brief.hpp"
 #include "studies/capacity/report/report_chart.hpp"
-#include "studies/capacity/report/report_growth.hpp"
 #include "studies/capacity/report/report_summary.hpp"
 #include "studies/capacity/report/saved_study.hpp"
 #include "studies/capacity/search/objective.hpp"
@@ -67,9 +66,9 @@ void add_model_cells(const saved_prediction& model, cell_list& to) {
   to.push_back({model.run});
 }
 
-std::string scaling_text(const saved_scaling& scaling, bool is_terminal) {
+void add_scaling(const saved_scaling& scaling, report::sheet_section& to) {
   std::string text = fmt::format("keys {}, hold {}: {}", scaling.keys, scaling.hold, scaling.says);
-  if (is_terminal) return text;
+  to.add({text, text_role::item}, {medium::text});
   if (const auto& fit = scaling.fit; fit.contention) {
     text += fmt::format(
         ". Coefficients: contention {} ({} to {}), coherence {} ({} to {}). Largest residual: "
@@ -79,17 +78,23 @@ std::string scaling_text(const saved_scaling& scaling, bool is_terminal) {
         as_digits(fit.coherence_low, 2), as_digits(fit.coherence_high, 2),
         100 * fit.worst_residual);
   }
-  return text + ". Runs: " + joined(scaling.runs);
+  to.add({text + ". Runs: " + joined(scaling.runs), text_role::item}, {medium::pages});
 }
 
+report::sheet_column page_column(std::string name, bool is_number, bool is_prose = false) {
+  return {.group = "",
+          .name = std::move(name),
+          .is_number = is_number,
+          .is_prose = is_prose,
+          .in = medium::pages};
+}
+
+// Plain text has the answer and the plan. Only pages have the evidence.
 class study_page {
  public:
   // `prefix` comes before the title of each section.
   study_page(const saved_study& study, report::sheet& to, std::string prefix = "")
-      : study_(study),
-        to_(to),
-        prefix_(std::move(prefix)),
-        is_terminal_(to.made_for == medium::terminal) {
+      : study_(study), to_(to), prefix_(std::move(prefix)) {
     for (const std::string& text : study_.objectives) {
       objectives_.push_back(parse_objective(text).value());
     }
@@ -97,21 +102,18 @@ class study_page {
 
   void add_details() {
     add_sweep();
-    add_table("Growth", growth_table(study_, !is_terminal_), false);
+    add_table("Growth", growth_table(study_), medium::full, false);
     add_plan();
     add_hottest_keys();
-    if (!is_terminal_) {
-      add_basics();
-      add_search("Search", study_);
-      if (study_.server_search)
-        add_search("Search with keys that do not contend", *study_.server_search);
-      add_model();
-    }
+    add_basics();
+    add_search("Search", study_);
+    if (study_.server_search)
+      add_search("Search with keys that do not contend", *study_.server_search);
+    add_model();
     add_random_arrivals();
     report::sheet_section& scaling =
         to_.add_section(prefix_ + "Scaling with many keys (Universal Scalability Law)", true);
-    for (const saved_scaling& one : study_.scaling)
-      scaling.add({scaling_text(one, is_terminal_), text_role::item});
+    for (const saved_scaling& one : study_.scaling) add_scaling(one, scaling);
   }
 
  private:
@@ -121,10 +123,10 @@ class study_page {
 
   // Returns null if the table has no rows.
   report::sheet_section* add_table(const std::string& title, sheet_table table,
-                                   bool is_evidence = true) {
+                                   medium in = medium::pages, bool is_evidence = true) {
     if (table.rows.empty()) return nullptr;
     report::sheet_section& section =
-        to_.add_section(prefix_ + title, is_evidence || !prefix_.empty());
+        to_.add_section(prefix_ + title, is_evidence || !prefix_.empty(), in);
     section.add_table(std::move(table));
     return &section;
   }
@@ -135,32 +137,29 @@ class study_page {
       table.rows.push_back(
           {{key.name}, {with_separators(key.requests)}, {report::shown_share(key.share)}});
     }
-    add_table("Hottest keys", std::move(table));
+    add_table("Hottest keys", std::move(table), medium::full);
   }
 
   void add_plan() {
-    sheet_table table{"", {{"", "item", false}, {"", "value", false, true}}};
-    if (!is_terminal_) {
-      table.columns.back().is_prose = false;
-      table.columns.push_back({"", "interval", false});
-      table.columns.push_back({"", "explanation", false, true});
-    }
+    sheet_table table{
+        "",
+        {{"", "item", false},
+         {.group = "", .name = "value", .is_number = false, .is_prose = true, .in = medium::text},
+         page_column("value", false),
+         page_column("interval", false),
+         page_column("explanation", false, true)}};
     std::vector<std::string> runs;
     for (const saved_plan_line& line : study_.plan) {
       const std::string value = plan_value(line);
-      cell_list& cells = table.rows.emplace_back();
-      cells.push_back({plan_name(line)});
-      if (is_terminal_) {
-        cells.push_back({value + ". " + line.why});
-        continue;
-      }
-      cells.push_back({.text = value, .emphasis = value});
-      cells.push_back({with_grouped_digits(line.range)});
-      cells.push_back({line.why});
+      table.rows.push_back({{plan_name(line)},
+                            {value + ". " + line.why},
+                            {.text = value, .emphasis = value},
+                            {with_grouped_digits(line.range)},
+                            {line.why}});
       if (!line.runs.empty()) runs.push_back(plan_name(line) + ": " + joined(line.runs));
     }
-    add_table("Plan", std::move(table), false);
-    to_.add_section(prefix_ + "Runs that the plan is based on", true)
+    add_table("Plan", std::move(table), medium::full, false);
+    to_.add_section(prefix_ + "Runs that the plan is based on", true, medium::pages)
         .add_all(runs, text_role::line);
   }
 
@@ -260,27 +259,24 @@ class study_page {
   void add_sweep() {
     sheet_table table = sweep_table();
     table.columns.push_back({"", "TPS"});
-    if (!is_terminal_) {
-      table.columns.push_back({"", "hold + hand-off"});
-      table.columns.push_back({"", "theoretical limit"});
-      table.columns.push_back({"", "run", false});
-    }
+    table.columns.push_back(page_column("hold + hand-off", true));
+    table.columns.push_back(page_column("theoretical limit", true));
+    table.columns.push_back(page_column("run", false));
     for (const saved_cell& cell : study_.sweep) {
       const saved_figure& granted = cell.granted_per_s;
       cell_list& cells = table.rows.emplace_back(sweep_cells(cell));
       cells.push_back({with_interval(granted, as_rate)});
-      if (is_terminal_) continue;
       const number& handoff = cell.handoff_mean_s;
       cells.push_back({as_time(cell.hold_mean_s) + " + " +
                        (handoff.value_or(0) == 0 ? "-" : as_time(handoff))});
       cells.push_back({as_rate(cell.bound_per_s)});
       cells.push_back({runs_text(granted)});
     }
-    add_table("Contention sweep (closed loop, no think time)", std::move(table), false);
+    add_table("Contention sweep (closed loop, no think time)", std::move(table), medium::full,
+              false);
   }
 
   void add_random_arrivals() {
-    if (is_terminal_) return;
     sheet_table table = sweep_table();
     add_model_columns(table);
     for (const saved_cell& cell : study_.sweep) {
@@ -299,7 +295,6 @@ class study_page {
   const saved_study& study_;
   report::sheet& to_;
   std::string prefix_;
-  bool is_terminal_;  // a terminal gets the answer and the plan, without the evidence
   std::vector<objective> objectives_;
 };
 
@@ -313,13 +308,13 @@ void add_curve(const saved_study& study, report::sheet& to) {
   }
   if (chart.series[0].name == chart.series[1].name) chart.series.pop_back();
   add_zones(study, to.verdict, chart);
-  report::sheet_section& section = to.add_section();
+  report::sheet_section& section = to.add_section("", false, medium::full);
   section.add_chart(std::move(chart));
-  if (to.made_for != medium::html) return;
   section.add(
       {"Each point is the slowest step at its rate. A step with too few grants for a percentile "
        "has no point. Rates count as overloaded above the 95 % interval of the lock's limit.",
-       text_role::note});
+       text_role::note},
+      {medium::html});
 }
 
 }  // namespace
@@ -329,22 +324,13 @@ void add_details(const saved_study& study, const std::string& prefix, report::sh
 }
 
 void fill_study(const saved_study& study, report::sheet& to) {
-  if (to.is_brief) return fill_brief_study(study, to);
   to.title = "Capacity of " + label_of(study);
   if (!study.has_question()) to.markdown_title = to.title;
   to.starts_with_conclusion = true;
-  text_role role = text_role::headline;
-  for (const std::string& sentence : summary_of(study)) {
-    const text_role own_role = std::exchange(role, text_role::paragraph);
-    if (own_role == text_role::headline && study.has_question()) {
-      add_answer(study, sentence, to);
-    } else if (to.made_for == medium::html && sentence == workload_of(study)) {
-      to.add_section().add({sentence, text_role::note});
-    } else {
-      to.conclusion.add({sentence, own_role});
-    }
-  }
-  for (const std::string& note : study.notes) to.conclusion.add({note});
+  // The command describes a trace before it starts.
+  to.summary_lines = study.trace.rate_per_s ? 15 : 19;
+  add_brief_tables(study, to);
+  add_conclusion(study, to);
   to.method = {setup_of(study)};
   to.add_method(report::provenance_lines(study.origin));
   add_curve(study, to);

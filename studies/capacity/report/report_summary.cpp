@@ -7,10 +7,19 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/output/output.hpp"
 #include "harness/output/verdict_view.hpp"
+#include "studies/capacity/answer/words.hpp"
 
 namespace lockmark::capacity {
 namespace {
+
+using report::medium;
+using report::sheet_text;
+using report::text_role;
+using paragraphs = std::vector<sheet_text>;
+
+constexpr medium in_one_paragraph = medium::text | medium::markdown;
 
 std::string headroom_sentence(const saved_study::traffic& trace) {
   const double headroom = trace.headroom.value.value_or(0);
@@ -25,25 +34,26 @@ bool was_warming_up(const saved_study& study) {
 }
 
 // Before version 1.4, the interval started at the confirmed rate and there was no stated margin.
-std::string limit_sentence(const saved_study& study, bool is_brief) {
+sheet_text limit_sentence(const saved_study& study) {
   const bool is_artifact =
       study.answer.cause == "failures" || study.unconfirmed.cause == "failures";
-  if (was_warming_up(study) || is_artifact || study.limited_by_harness) return "";
+  if (was_warming_up(study) || is_artifact || study.limited_by_harness) return {""};
   const saved_figure& limit = study.limit_per_s;
   const saved_figure& interval = limit.value ? limit : study.highest_rate_per_s;
   const std::string range = low_to_high(interval, as_rate_with_unit);
   const number& estimate = study.estimated_limit_per_s;
-  const bool is_in_answer = study.answer.reason.find(range) != std::string::npos;
-  if (is_brief && is_in_answer) return "";
-  if (!estimate) return fmt::format("The limit is in the range of {}.", range);
-  std::string text =
-      fmt::format("The limit is about {} (95 % interval: {}).", as_rate_with_unit(estimate), range);
+  sheet_text t{estimate ? fmt::format("The limit is about {} (95 % interval: {}).",
+                                      as_rate_with_unit(estimate), range)
+                        : fmt::format("The limit is in the range of {}.", range)};
+  // The saved reason may quote the interval.
+  t.brief = study.answer.reason.contains(range) ? "" : t.text;
   const double confirmed = study.confirmed_per_s().value_or(0);
-  if (!is_brief && limit.value && confirmed > 0 && estimate.value_or(0) > 0) {
-    text += fmt::format(" The confirmed rate has a margin of {:.0f} %, and the plan adds no other.",
-                        100 * (1 - (confirmed / estimate.value_or(0))));
+  if (limit.value && confirmed > 0 && estimate.value_or(0) > 0) {
+    t.text +=
+        fmt::format(" The confirmed rate has a margin of {:.0f} %, and the plan adds no other.",
+                    100 * (1 - (confirmed / estimate.value_or(0))));
   }
-  return text;
+  return t;
 }
 
 std::string budget_sentence(const saved_search::confirmation& conclusion) {
@@ -56,47 +66,113 @@ std::string budget_sentence(const saved_search::confirmation& conclusion) {
       as_whole_number(conclusion.attempts_needed), std::ceil(needed_s / 60));
 }
 
-std::vector<std::string> confirmed_sentences(const saved_study& study, bool is_brief) {
+paragraphs confirmed_sentences(const saved_study& study) {
   const bool may_be_higher = study.nothing_failed || study.limited_by_harness ||
                              study.generator_saturated || was_warming_up(study);
-  std::vector<std::string> lines{fmt::format(
+  paragraphs lines;
+  lines.push_back({fmt::format(
       "{} sustains {}{} with {}.", study.name, may_be_higher ? "at least " : "",
-      as_rate_with_unit(study.confirmed_per_s()), joined(study.objectives, {}, " and "))};
-  if (study.trace.rate_per_s) lines.push_back(headroom_sentence(study.trace));
-  if (!study.nothing_failed) lines.push_back(limit_sentence(study, is_brief));
-  lines.push_back(budget_sentence(study.conclusion));
+      as_rate_with_unit(study.confirmed_per_s()), joined(study.objectives, {}, " and "))});
+  if (study.trace.rate_per_s) lines.push_back({headroom_sentence(study.trace)});
+  if (!study.nothing_failed) lines.push_back(limit_sentence(study));
+  lines.push_back({budget_sentence(study.conclusion)});
   if (study.limited_by_harness) {
-    lines.emplace_back(
-        "The load generator lacked CPU time, so the lock may sustain a higher rate. Add cores or "
-        "use --agents.");
+    lines.push_back(
+        {"The load generator lacked CPU time, so the lock may sustain a higher rate. Add cores or "
+         "use --agents."});
   } else if (study.generator_saturated && study.has_question()) {
-    lines.emplace_back("The load generator was saturated, so the lock's own limit may be higher.");
+    lines.push_back({"The load generator was saturated, so the lock's own limit may be higher."});
   } else if (!study.bottleneck.empty() && !study.has_question()) {
-    lines.push_back(fmt::format("Bottleneck at full load: {}.", study.bottleneck));
+    lines.push_back({fmt::format("Bottleneck at full load: {}.", study.bottleneck)});
   }
   return lines;
 }
 
-// What the search found, whatever the wanted rate.
-std::vector<std::string> measured_sentences(const saved_study& study, bool is_brief) {
-  const std::string& name = study.name;
-  if (study.has_lock_failed()) {
-    std::string failed = fmt::format("{} failed, so it has no capacity to plan with.", name);
-    if (is_brief && study.has_question()) return {failed};  // the answer has the reason
-    return {failed, study.lock_failure.message};
-  }
-  if (study.confirmed_per_s()) return confirmed_sentences(study, is_brief);
+paragraphs unconfirmed_sentences(const saved_study& study) {
   const saved_answer& why = study.unconfirmed;
-  std::vector<std::string> lines;
+  paragraphs lines;
   if (!study.has_question()) {
-    lines.push_back(fmt::format("No rate has been confirmed for {} with {}.", name,
-                                joined(study.objectives, {}, " and ")));
+    lines.push_back({fmt::format("No rate has been confirmed for {} with {}.", study.name,
+                                 joined(study.objectives, {}, " and "))});
   }
-  if (!why.verdict.empty() && why.reason != study.answer.reason) {
-    lines.push_back(why.reason + (is_brief ? "" : " " + why.fix));
-  }
-  if (study.limit_per_s.value) lines.push_back(limit_sentence(study, is_brief));
+  if (!why.verdict.empty() && why.reason != study.answer.reason)
+    lines.push_back({.text = why.reason + " " + why.fix, .brief = why.reason});
+  if (study.limit_per_s.value) lines.push_back(limit_sentence(study));
   return lines;
+}
+
+// What the search found, whatever the wanted rate. The summary omits a paragraph whose brief form
+// is empty.
+paragraphs measured_sentences(const saved_study& study) {
+  paragraphs lines;
+  if (study.has_lock_failed()) {
+    lines.push_back({study.name + " failed, so it has no capacity to plan with."});
+    lines.push_back({study.lock_failure.message});
+    if (study.has_question()) lines.back().brief = "";  // the answer has the reason
+  } else {
+    lines = study.confirmed_per_s() ? confirmed_sentences(study) : unconfirmed_sentences(study);
+  }
+  if (study.has_question() && study.answer.cause == "key" &&
+      study.estimated_limit_per_s.value_or(0) > study.wanted_per_s.value_or(0)) {
+    lines.insert(
+        lines.begin(),
+        {"The following rates are too high for that key, because the search sent it too few "
+         "requests to affect the percentile."});
+  }
+  std::erase_if(lines, [](const sheet_text& t) { return t.text.empty(); });
+  return lines;
+}
+
+std::string answer_headline(const saved_study& study) {
+  const std::string& verdict = study.answer.verdict;
+  const char* const verb = verdict == "YES"  ? "sustains"
+                           : verdict == "NO" ? "cannot sustain"
+                                             : "may or may not sustain";
+  return fmt::format("{}: {} {} {}.", verdict, label_of(study), verb, question_of(study));
+}
+
+// The ids of the summary's notes are their texts.
+std::string note_text(const study_list& studies, const saved_study& study,
+                      const std::string& note) {
+  return studies.size() > 1 ? label_of(study) + ": " + note : note;
+}
+
+// HTML has it below the conclusion.
+void add_workload(const saved_study& study, report::sheet& to) {
+  if (!study.workload.empty()) to.conclusion.add({workload_of(study)}, {in_one_paragraph});
+}
+
+void add_answer_to_question(const saved_study& study, report::sheet_section& before,
+                            report::sheet& to) {
+  const saved_answer& answer = study.answer;
+  add_answer({answer_headline(study)},
+             {.text = followed_by(answer.reason, answer.fix), .brief = answer.reason}, to);
+  add_workload(study, to);
+  for (const sheet_text& t : measured_sentences(study)) {
+    to.conclusion.add(t, {medium::full});
+    if (t.brief != "") before.add(t, {medium::summary});
+  }
+  add_next_step(answer, to);
+  const int status_of_answer = answer.verdict == "NO" ? 1 : answer.verdict == "YES" ? 0 : 3;
+  if (const int status = to.verdict.exit_status(); status != 0 && status != status_of_answer) {
+    to.conclusion.add(
+        {to.verdict.headline(), text_role::headline, report::tone_of(to.verdict)},
+        {.in = medium::summary, .covers = {report::id_of(to.verdict.findings().front())}});
+  }
+}
+
+void add_highest_rate(const saved_study& study, report::sheet& to) {
+  paragraphs lines = measured_sentences(study);
+  sheet_text& headline = lines.front();
+  headline.role = text_role::headline;
+  headline.shade = report::tone_of(to.verdict);
+  if (to.verdict.exit_status() != 0) headline.brief = to.verdict.word() + ": " + headline.text;
+  for (const sheet_text& t : lines)
+    to.conclusion.add(t, {t.brief == "" ? medium::full : medium::all});
+  add_workload(study, to);
+  add_next_step(study.unconfirmed, to);
+  cover_quoted({headline.text, study.lock_failure.message, study.unconfirmed.fix}, medium::all,
+               {study}, to);
 }
 
 }  // namespace
@@ -119,29 +195,14 @@ std::string workload_of(const saved_study& study) {
   return study.workload.empty() ? "" : "Workload: " + study.workload + ".";
 }
 
-std::vector<std::string> summary_of(const saved_study& study, bool is_brief) {
-  std::vector<std::string> lines = measured_sentences(study, is_brief);
-  const std::string& verdict = study.answer.verdict;
-  if (verdict.empty()) {
-    lines.push_back(workload_of(study));
-  } else {
-    const saved_answer& answer = study.answer;
-    const char* const verb = verdict == "YES"  ? "sustains"
-                             : verdict == "NO" ? "cannot sustain"
-                                               : "may or may not sustain";
-    const std::string fix = is_brief ? "" : answer.fix;
-    if (answer.cause == "key" &&
-        study.estimated_limit_per_s.value_or(0) > study.wanted_per_s.value_or(0)) {
-      lines.insert(
-          lines.begin(),
-          "The following rates are too high for that key, because the search sent it too few "
-          "requests to affect the percentile.");
-    }
-    lines.insert(lines.begin(),
-                 {fmt::format("{}: {} {} {}. {}{}", verdict, label_of(study), verb,
-                              question_of(study), answer.reason, fix.empty() ? "" : " " + fix),
-                  workload_of(study)});
+std::vector<std::string> summary_of(const saved_study& study) {
+  std::vector<std::string> lines;
+  if (study.has_question()) {
+    lines = {answer_headline(study) + " " + followed_by(study.answer.reason, study.answer.fix),
+             workload_of(study)};
   }
+  for (const sheet_text& t : measured_sentences(study)) lines.push_back(t.text);
+  if (!study.has_question()) lines.push_back(workload_of(study));
   std::erase(lines, "");
   return lines;
 }
@@ -161,14 +222,67 @@ bool is_from_invalid_run(const saved_study& study, const saved_figure& figure) {
   return !figure.runs.empty() && std::ranges::count(study.invalid_runs, figure.runs.front()) > 0;
 }
 
-void add_answer(const saved_study& study, const std::string& text, report::sheet& to) {
-  const std::string question = question_of(study) + ". ";
-  const bool is_split = to.is_brief || to.made_for == report::medium::html;
-  const std::size_t at = is_split ? text.find(question) : text.npos;
-  const std::size_t end = at == text.npos ? text.size() : at + question.size() - 1;
-  to.conclusion.add(
-      {text.substr(0, end), report::text_role::headline, report::tone_of(to.verdict)});
-  if (end < text.size()) to.conclusion.add({text.substr(end + 1)});
+void add_conclusion(const saved_study& study, report::sheet& to) {
+  report::sheet_section& before = to.add_section("", false, medium::summary | medium::html);
+  if (!study.workload.empty()) {
+    before.add({workload_of(study)}, {medium::summary});
+    before.add({workload_of(study), text_role::note}, {medium::html});
+  }
+  study.has_question() ? add_answer_to_question(study, before, to) : add_highest_rate(study, to);
+  add_summary_notes({study}, to);
+  to.conclusion.add_all(study.notes, text_role::paragraph, {medium::full});
+  cover_quoted({study.answer.reason, study.answer.fix, study.unconfirmed.reason}, medium::all,
+               {study}, to);
+  cover_quoted(study.notes, medium::full, {study}, to);
+  cover_quoted({study.lock_failure.message}, medium::full, {study}, to);
+}
+
+void add_answer(const sheet_text& headline, const sheet_text& reason, report::sheet& to) {
+  sheet_text first = headline;
+  first.role = text_role::headline;
+  first.shade = report::tone_of(to.verdict);
+  const report::placement apart{medium::summary | medium::html};
+  to.conclusion.add(first, apart);
+  if (!reason.text.empty()) to.conclusion.add(reason, apart);
+  first.text = followed_by(first.text, reason.text);
+  to.conclusion.add(first, {in_one_paragraph});
+}
+
+void add_next_step(const saved_answer& answer, report::sheet& to, const std::string& lead) {
+  if (!answer.fix.empty()) to.conclusion.add({lead + ": " + answer.fix}, {medium::summary});
+}
+
+void add_summary_notes(const study_list& studies, report::sheet& to) {
+  constexpr std::size_t most_notes = 3;
+  report::sheet_list notes;
+  for (const verdicts::obligation& o : to.verdict.findings())
+    notes.items.push_back({{verdicts::sentence_of(o), text_role::item}, report::id_of(o)});
+  for (const saved_study& study : studies) {
+    for (const std::string& note : study.notes) {
+      if (note == ended_early_note(study.ended_early.why)) continue;  // it is a finding too
+      const std::string text = note_text(studies, study, note);
+      notes.items.push_back({{text, text_role::item}, text});
+    }
+  }
+  to.sections.back().add_list(std::move(notes), {.in = medium::summary, .most = most_notes});
+}
+
+void cover_quoted(const std::vector<std::string>& saved, medium in, const study_list& studies,
+                  report::sheet& to) {
+  const auto is_quoted = [&saved](const std::string& fact) {
+    return !fact.empty() &&
+           std::ranges::any_of(saved, [&](const auto& s) { return s.contains(fact); });
+  };
+  report::placement place{in};
+  for (const verdicts::obligation& o : to.verdict.findings()) {
+    if (is_quoted(text_of(o.why))) place.covers.push_back(report::id_of(o));
+  }
+  for (const saved_study& study : studies) {
+    for (const std::string& note : study.notes) {
+      if (is_quoted(note)) place.covers.push_back(note_text(studies, study, note));
+    }
+  }
+  to.conclusion.add_list({}, std::move(place));
 }
 
 }  // namespace lockmark::capacity
