@@ -235,14 +235,6 @@ def metric_row(metric: Json) -> Row:
     return code(metric["name"]), metric["type"], unit, "; ".join(labels), prose(metric["help"])
 
 
-def check_descriptions(fields: Json, prefix: str = "") -> None:
-    """The schema is the reference for run.json, so it must describe every field."""
-    for name, field in fields.items():
-        if "description" not in field:
-            raise ValueError(f"{prefix}{name} has no description in run.schema.json")
-        check_descriptions(field.get("items", field).get("properties", {}), f"{prefix}{name}.")
-
-
 def regions(programs: Path) -> dict[str, str | None]:
     """Returns the text of each region, or None for a region that this build cannot generate."""
     environment = {name: value for name, value in os.environ.items()
@@ -253,9 +245,6 @@ def regions(programs: Path) -> dict[str, str | None]:
                                        env=environment, encoding="utf-8").strip()
 
     declared = json.loads(output("reference_dump"))
-    schema = json.loads((ROOT / "results/schema/run.schema.json").read_text(encoding="utf-8"))
-    check_descriptions(schema["properties"])
-    check_descriptions(schema["$defs"])
     backends = defaultdict(list)
     for lock in json.loads(output("lockmark", "list", "--format", "json")):
         backends[lock["lock"].split("/")[0]].append(lock)

@@ -9,15 +9,6 @@
 #include <ranges>
 
 namespace lockmark::stored {
-namespace {
-
-struct saved_message {
-  std::string id;
-  std::vector<std::string> values;
-  LOCKMARK_FIELDS(or_null(id), values)
-};
-
-}  // namespace
 
 std::string_view take_field_name(std::string_view& list) {
   std::size_t length = 0;

@@ -31,6 +31,13 @@ struct time_value {
   bool operator==(const time_value&) const = default;
 };
 
+// The saved form of a message.
+struct saved_message {
+  std::string id;
+  std::vector<std::string> values;
+  LOCKMARK_FIELDS(or_null(id), values)
+};
+
 // A JSON object whose keys are data, in their saved order.
 template <class T>
 using named = std::vector<std::pair<std::string, T>>;

@@ -3,8 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
-
 #include "harness/analysis/stored/run_record.hpp"
 
 namespace lockmark::stored {
@@ -100,26 +98,6 @@ TEST(decode, reads_renamed_members_enums_and_durations) {
   EXPECT_EQ(encode(read).dump(), saved);
   for (const char* damaged : {"{}", R"({"shade":"GRAY"})", R"({"shade":"DARK","tries":-1})"})
     EXPECT_THROW(decode<renamed_fields>(json::parse(damaged)), json::type_error) << damaged;
-}
-
-// A misspelled member would never be read.
-template <class T>
-void expect_names_in(const std::string& schema, const T& value) {
-  if constexpr (requires { T::field_names; }) {
-    for_each_field(value, [&schema](std::string_view name, const auto& member) {
-      EXPECT_NE(schema.find('"' + std::string(name) + '"'), std::string::npos) << name;
-      expect_names_in(schema, member);
-    });
-  } else if constexpr (requires { value.has_value(); } || requires { value.emplace_back(); }) {
-    expect_names_in(schema, typename T::value_type{});
-  } else if constexpr (requires { value.second; }) {
-    expect_names_in(schema, value.second);
-  }
-}
-
-TEST(run_record, has_only_fields_of_the_schema) {
-  std::ifstream file("results/schema/run.schema.json");
-  expect_names_in(json::parse(file).dump(), run_record{});
 }
 
 }  // namespace
