@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 namespace lockmark::run {
@@ -29,24 +30,45 @@ enum class counter : std::uint8_t {
   holds_stopped,    // by a careful holder, before its work was done
 };
 
-inline constexpr std::array<std::string_view, 18> counter_names{"granted",
-                                                                "refused_busy",
-                                                                "refused_deadline",
-                                                                "refused_conflict",
-                                                                "unavailable",
-                                                                "doubt_deadline",
-                                                                "doubt_lost",
-                                                                "in_flight_at_end",
-                                                                "dropped",
-                                                                "tries",
-                                                                "release_not_owner",
-                                                                "release_doubt",
-                                                                "release_unavailable",
-                                                                "renewals",
-                                                                "renewals_lost",
-                                                                "renewals_late",
-                                                                "broken_promises",
-                                                                "holds_stopped"};
+// Sums, codecs, saved files, the summary of a run and the metrics all iterate over `counter_table`.
+struct counter_info {
+  counter id;
+  std::string_view name;      // in run.json and timeline.jsonl
+  std::string_view phrase{};  // follows the count in the summary of a run; empty: not listed
+  // If set, the counter is exported as the metric lockmark_NAME_total with this description.
+  const char* help = nullptr;
+};
+
+// New counters go at the end.
+inline constexpr auto counter_table = std::to_array<counter_info>({
+    {counter::granted, "granted"},
+    {counter::refused_busy, "refused_busy", "refused before the timeout"},
+    {counter::refused_deadline, "refused_deadline", "timed out"},
+    {counter::refused_conflict, "refused_conflict", "lost to conflicts"},
+    {counter::unavailable, "unavailable", "reached no server"},
+    {counter::doubt_deadline, "doubt_deadline", "in doubt (no reply)"},
+    {counter::doubt_lost, "doubt_lost", "in doubt (failed with an error)"},
+    {counter::in_flight_at_end, "in_flight_at_end", "still waiting at the end"},
+    {counter::dropped, "dropped", "dropped because no client was free",
+     "Scheduled attempts that were dropped because the backlog was full."},
+    {counter::tries, "tries", "", "Acquire calls, including each retry of a polling lock."},
+    {counter::release_not_owner, "release_not_owner", "lost the lock before release"},
+    {counter::release_doubt, "release_doubt", "got an error or no reply on release"},
+    {counter::release_unavailable, "release_unavailable", "failed to release"},
+    {counter::renewals, "renewals"},
+    {counter::renewals_lost, "renewals_lost", "failed to renew"},
+    {counter::renewals_late, "renewals_late", "renewed late",
+     "Renewals made when the lease may already have expired."},
+    {counter::broken_promises, "broken_promises", "refused on re-entry"},
+    {counter::holds_stopped, "holds_stopped", "stopped holding early"},
+});
+
+constexpr std::span<const counter_info> counters_through(counter last) {
+  return std::span(counter_table).first(static_cast<std::size_t>(last) + 1);
+}
+constexpr std::span<const counter_info> counters_after(counter c) {
+  return std::span(counter_table).subspan(counters_through(c).size());
+}
 
 class tally {
  public:
@@ -83,7 +105,7 @@ class tally {
   }
 
  private:
-  std::array<std::uint64_t, counter_names.size()> counts_{};
+  std::array<std::uint64_t, counter_table.size()> counts_{};
 };
 
 }  // namespace lockmark::run

@@ -57,9 +57,8 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
   line["at_s"] = static_cast<double>(at_ns) / 1e9;
   line["length_s"] = static_cast<double>(length_ns) / 1e9;
   line["attempts"] = i.counts.attempts();
-  for (std::size_t c = 0; c < counter_names.size(); ++c) {
-    const std::uint64_t n = i.counts[static_cast<counter>(c)];
-    if (n > 0 || c == 0) line[std::string(counter_names[c])] = n;
+  for (const counter_info& c : counter_table) {
+    if (i.counts[c.id] > 0 || c.id == counter::granted) line[std::string(c.name)] = i.counts[c.id];
   }
   if (i.scheduled > 0) line["scheduled"] = i.scheduled;
   const auto add_quantile = [&](const char* name, series s, double q) {

@@ -29,6 +29,30 @@ json quantile(const json& content, const char* which, double q) {
   return {};
 }
 
+TEST(result_json, has_each_counter_and_write_ending_under_its_name) {
+  result r = sample_run{}.r;
+  r.job.write = config::write_mode::locked;
+  for (std::size_t i = 0; i < counter_table.size(); ++i) {
+    ASSERT_EQ(counter_table.at(i).id, static_cast<counter>(i));
+    r.totals.counts[counter_table.at(i).id] = 10'000 + i;
+  }
+  r.totals.writes.endings.counts = {1, 2, 3, 4, 5, 6, 7};
+  const json j = to_json(r);
+  EXPECT_THAT(j["counts"], SizeIs(1 + counter_table.size()));
+  for (const counter_info& c : counter_table)
+    EXPECT_EQ(j["counts"].at(c.name), r.totals.counts[c.id]);
+  for (std::size_t i = 0; i < write_ending_names.size(); ++i)
+    EXPECT_EQ(j["writes"]["counts"].at(write_ending_names.at(i)), i + 1);
+}
+
+TEST(result_json, is_the_same_after_it_is_read_and_written_again) {
+  const result blank;
+  sample_run s;
+  s.r.found.violations = {sample_violation(s.r)};
+  for (const json& saved : {to_json(s.r), to_json(blank), to_json_while_running(s.known())})
+    EXPECT_EQ(dump(stored::content_of(stored::load_run(json::parse(dump(saved))))), dump(saved));
+}
+
 // Counts, rates and shares of the whole.
 TEST(result_json, counts_and_rates) {
   const json j = to_json(sample_run{}.r);

@@ -118,26 +118,6 @@ void pass(interval_decoder& in, std::optional<histogram>& h) {
   if (in.number() != 0) pass(in, h ? *h : h.emplace());
 }
 
-// At most a few: each took a fifth of an interval or longer.
-void pass(interval_encoder& out, const std::vector<freeze>& freezes) {
-  out.number(freezes.size());
-  for (const freeze& f : freezes) {
-    out.count(f.from_ns);
-    out.count(f.for_ns);
-    out.number(f.worker);
-  }
-}
-
-void pass(interval_decoder& in, std::vector<freeze>& freezes) {
-  for (std::uint64_t n = in.number(); n > 0; --n) {
-    freeze f;
-    f.from_ns = in.count();
-    f.for_ns = in.count();
-    f.worker = in.number();
-    freezes.push_back(f);
-  }
-}
-
 void pass(interval_encoder& out, const error_counts& errors) {
   out.number(errors.unlisted);
   out.number(errors.failed_renewals);
@@ -174,6 +154,14 @@ void pass_list(interval_decoder& in, std::vector<Each>& all, auto pass_one) {
   for (std::uint64_t n = in.number(); n > 0; --n) pass_one(all.emplace_back());
 }
 
+// Later counters are at the end of a record, so that the parts of earlier versions remain readable.
+constexpr counter last_leading_counter = counter::holds_stopped;
+
+template <class Bytes, class Tally>
+void pass_counts(Bytes& bytes, Tally& counts, counter last) {
+  for (const counter_info& c : counters_through(last)) bytes.pass(counts[c.id]);
+}
+
 template <class Bytes, class Unchecked>
 void pass_unchecked(Bytes& bytes, Unchecked& u) {
   const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
@@ -201,9 +189,7 @@ void pass_steps_and_operations(Bytes& bytes, Interval& i) {
   }
   for (std::size_t n = 0; n < operations; ++n) {
     pass(bytes, i.operations[n].response);
-    for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c) {
-      bytes.pass(i.operations[n].counts[static_cast<counter>(c)]);
-    }
+    pass_counts(bytes, i.operations[n].counts, counter::dropped);
   }
 }
 
@@ -258,8 +244,7 @@ void pass_roles(Bytes& bytes, Interval& i) {
   if constexpr (!std::is_const_v<Interval>) i.of_role(false);
   for (auto& role : i.roles) {
     pass(bytes, role.response);
-    for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c)
-      bytes.pass(role.counts[static_cast<counter>(c)]);
+    pass_counts(bytes, role.counts, counter::dropped);
     pass(bytes, role.failed.refused);
     pass(bytes, role.failed.others);
     bytes.pass(role.longest_uncounted.value_ns);
@@ -325,15 +310,17 @@ void pass_all(Bytes& bytes, Interval& i) {
   bytes.pass(i.end_ns);
   for (std::size_t s = 0; s < static_cast<std::size_t>(series::pool_wait); ++s)
     pass(bytes, i.durations[s]);
-  for (std::size_t c = 0; c < counter_names.size(); ++c) {
-    bytes.pass(i.counts[static_cast<counter>(c)]);
-  }
+  pass_counts(bytes, i.counts, last_leading_counter);
   auto& t = i.sent;
   for (auto* n : {&t.commands, &t.round_trips, &t.bytes_out, &t.bytes_in, &t.wakeups, &t.reconnects,
                   &t.pipe_ns, &t.late_renewals}) {
     bytes.pass(*n);
   }
-  pass(bytes, i.freezes);
+  pass_list(bytes, i.freezes, [&bytes](auto& f) {
+    bytes.pass(f.from_ns);
+    bytes.pass(f.for_ns);
+    bytes.pass(f.worker);
+  });
   // The parts that earlier versions saved end at one of these two points.
   if (bytes.at_end()) return;
   pass(bytes, i.errors);
@@ -343,33 +330,35 @@ void pass_all(Bytes& bytes, Interval& i) {
 }
 static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic is forgotten");
 
+// The parts that earlier versions saved end before one of the later sections.
+template <class Bytes, class Interval>
+void pass_record(Bytes& bytes, Interval& i) {
+  pass_all(bytes, i);
+  if (!bytes.at_end()) pass_unchecked(bytes, i.unchecked);
+  if (!bytes.at_end()) pass_steps_and_operations(bytes, i);
+  if (!bytes.at_end()) pass_waits(bytes, i);
+  if (!bytes.at_end()) pass_writes(bytes, i);
+  if (!bytes.at_end()) {
+    pass_roles(bytes, i);
+    pass(bytes, i.visits);
+  }
+  if (!bytes.at_end()) pass(bytes, i.nodes);
+  for (const counter_info& c : counters_after(last_leading_counter)) {
+    if (!bytes.at_end()) bytes.pass(i.counts[c.id]);
+  }
+}
+
 }  // namespace
 
 std::string encode(const interval& whole) {
   interval_encoder out;
-  pass_all(out, whole);
-  pass_unchecked(out, whole.unchecked);
-  pass_steps_and_operations(out, whole);
-  pass_waits(out, whole);
-  pass_writes(out, whole);
-  pass_roles(out, whole);
-  pass(out, whole.visits);
-  pass(out, whole.nodes);
+  pass_record(out, whole);
   return out.take();
 }
 
 void decode(std::string_view bytes, interval& into) {
   interval_decoder in(bytes);
-  pass_all(in, into);
-  if (!in.at_end()) pass_unchecked(in, into.unchecked);
-  if (!in.at_end()) pass_steps_and_operations(in, into);
-  if (!in.at_end()) pass_waits(in, into);
-  if (!in.at_end()) pass_writes(in, into);
-  if (!in.at_end()) {
-    pass_roles(in, into);
-    pass(in, into.visits);
-  }
-  if (!in.at_end()) pass(in, into.nodes);
+  pass_record(in, into);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

@@ -30,9 +30,7 @@ interval random_interval(std::mt19937_64& rng) {
     if (rng() % 4 == 0) h.record(-5);
     if (rng() % 4 == 0) h.record(stats::histogram::highest_ns + 7);
   }
-  for (std::size_t c = 0; c < counter_names.size(); ++c) {
-    i.counts[static_cast<counter>(c)] = rng() % 100'000;
-  }
+  for (const counter_info& c : counter_table) i.counts[c.id] = rng() % 100'000;
   i.sent = {rng(), rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9};
   const auto some = [&] { return static_cast<std::int64_t>(rng() >> (rng() % 64)); };
   for (auto n = rng() % 4; n > 0; --n) {
@@ -54,9 +52,7 @@ interval random_interval(std::mt19937_64& rng) {
 
 bool same(const interval& a, const interval& b) {
   bool equal = a.start_ns == b.start_ns && a.end_ns == b.end_ns && a.durations == b.durations;
-  for (std::size_t c = 0; c < counter_names.size(); ++c) {
-    equal = equal && a.counts[static_cast<counter>(c)] == b.counts[static_cast<counter>(c)];
-  }
+  for (const counter_info& c : counter_table) equal = equal && a.counts[c.id] == b.counts[c.id];
   const auto numbers = [](const traffic& t) {
     return std::vector{t.commands, t.round_trips, t.bytes_out, t.bytes_in,
                        t.wakeups,  t.reconnects,  t.pipe_ns,   t.late_renewals};

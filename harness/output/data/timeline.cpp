@@ -56,7 +56,7 @@ std::vector<json> read_lines(const fs::path& folder) {
 std::vector<value_name> columns_of(const std::vector<json>& lines) {
   std::vector<value_name> all{{"at_s", false}, {"length_s", false}};
   all.push_back({"attempts", true});
-  for (const std::string_view name : run::counter_names) all.push_back({std::string(name), true});
+  for (const run::counter_info& c : run::counter_table) all.push_back({std::string(c.name), true});
   for (const char* name : quantiles) all.push_back({name, false});
   for (const json& line : lines) {
     for (const auto& [name, value] : line.items()) {

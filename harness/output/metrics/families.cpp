@@ -89,17 +89,21 @@ void add_waits(family_builder& p, const moment& m) {
   }
 }
 
+void add_counters(family_builder& p, const run::tally& counts,
+                  std::span<const run::counter_info> some) {
+  for (const run::counter_info& c : some) {
+    if (c.help == nullptr) continue;
+    p.counter(("lockmark_" + std::string(c.name) + "_total").c_str(), c.help);
+    p.add({}, counts[c.id]);
+  }
+}
+
 void add_attempts(family_builder& p, const moment& m) {
   const run::tally& counts = m.totals.counts;
   p.counter("lockmark_attempts_total", "Acquire attempts by outcome.");
-  for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::in_flight_at_end); ++c) {
-    p.add({{"outcome", std::string(run::counter_names[c])}}, counts[static_cast<counter>(c)]);
-  }
-  p.counter("lockmark_dropped_total",
-            "Scheduled attempts that were dropped because the backlog was full.");
-  p.add({}, counts[counter::dropped]);
-  p.counter("lockmark_tries_total", "Acquire calls, including each retry of a polling lock.");
-  p.add({}, counts[counter::tries]);
+  for (const run::counter_info& c : run::counters_through(counter::in_flight_at_end))
+    p.add({{"outcome", std::string(c.name)}}, counts[c.id]);
+  add_counters(p, counts, run::counters_through(counter::tries));
   p.counter("lockmark_grants_total",
             "Grants in the measurement window. For optimistic locks, this counts commits.");
   p.add({}, m.found.grants);
@@ -112,9 +116,7 @@ void add_attempts(family_builder& p, const moment& m) {
   p.counter("lockmark_renewals_total", "Lease renewals by outcome.");
   p.add({{"outcome", "extended"}}, counts[counter::renewals]);
   p.add({{"outcome", "lost"}}, counts[counter::renewals_lost]);
-  p.counter("lockmark_renewals_late_total",
-            "Renewals made when the lease may already have expired.");
-  p.add({}, counts[counter::renewals_late]);
+  add_counters(p, counts, run::counters_after(counter::tries));
 }
 
 // These families exist only for jobs that write, mix operations or can deadlock.

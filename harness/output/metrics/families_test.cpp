@@ -49,10 +49,14 @@ TEST(metrics, of_a_result_agree_with_it) {
   const run::sample_run sample;
   const run::result& r = sample.r;
   const scrape page = page_of(of_result(r));
-  for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::in_flight_at_end); ++c) {
-    EXPECT_EQ(
-        page.value("lockmark_attempts_total", {{"outcome", std::string(run::counter_names[c])}}),
-        static_cast<double>(r.totals.counts[static_cast<counter>(c)]));
+  for (const run::counter_info& c : run::counters_through(counter::in_flight_at_end)) {
+    EXPECT_EQ(page.value("lockmark_attempts_total", {{"outcome", std::string(c.name)}}),
+              static_cast<double>(r.totals.counts[c.id]));
+  }
+  for (const run::counter_info& c : run::counter_table) {
+    if (c.help == nullptr) continue;
+    EXPECT_EQ(page.value("lockmark_" + std::string(c.name) + "_total"),
+              static_cast<double>(r.totals.counts[c.id]));
   }
   EXPECT_EQ(page.value("lockmark_grants_total"), 4'900);
   EXPECT_EQ(page.value("lockmark_transfers_total"), 5'000);

@@ -1,8 +1,7 @@
 // The figures of a run: one row each. Tables, CSV, JSON, the HTML report, the gate, --fail and
 // claims are derived from it.
 //
-// To add a figure: write it to run.json, describe it in run.schema.json, add it to
-// stored::run_record, and add its name here and its row in figures.cpp.
+// To add a figure: add its value to stored::run_record, its name here and its row in figures.cpp.
 // Its CSV column comes after the released ones, whose order is fixed in table.cpp. To make it a
 // headline metric, also add it to headline.hpp.
 #pragma once

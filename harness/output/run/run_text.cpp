@@ -10,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/session_override.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/measure/tally.hpp"
 #include "harness/output/rows/cause.hpp"
 #include "harness/output/rows/row.hpp"
 #include "harness/output/run/load_text.hpp"
@@ -104,38 +105,19 @@ bool gave_up_early(const recorded_run& run) {
          2 * *longest_ns < static_cast<double>(run.run.wait_ns);
 }
 
-// The words that follow a count of run.json's `counts`.
+// The words that follow a count of run.json's `counts`. Empty if the count is not listed.
 std::string_view counter_text(std::string_view name, const recorded_run& run) {
   if (name == "refused_deadline" && gave_up_early(run)) return "refused with no time to retry";
-  static constexpr std::pair<std::string_view, std::string_view> texts[] = {
-      {"refused_busy", "refused before the timeout"},
-      {"refused_deadline", "timed out"},
-      {"refused_conflict", "lost to conflicts"},
-      {"unavailable", "reached no server"},
-      {"doubt_deadline", "in doubt (no reply)"},
-      {"doubt_lost", "in doubt (failed with an error)"},
-      {"in_flight_at_end", "still waiting at the end"},
-      {"dropped", "dropped because no client was free"},
-      {"release_not_owner", "lost the lock before release"},
-      {"release_doubt", "got an error or no reply on release"},
-      {"release_unavailable", "failed to release"},
-      {"renewals_lost", "failed to renew"},
-      {"renewals_late", "renewed late"},
-      {"broken_promises", "refused on re-entry"},
-      {"holds_stopped", "stopped holding early"}};
-  for (const auto& [counter, text] : texts) {
-    if (counter == name) return text;
-  }
-  return name;
+  const auto found = std::ranges::find(run::counter_table, name, &run::counter_info::name);
+  return found == run::counter_table.end() ? "" : found->phrase;
 }
 
 std::string success_text(const recorded_run& run, const row& r) {
   if (r.samples() == 0) return "no attempts";
   std::vector<std::string> others;
   stored::for_each_field(run.counts, [&](std::string_view name, std::uint64_t n) {
-    const bool is_ending =
-        name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
-    if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n, counter_text(name, run)));
+    const std::string_view text = n == 0 ? "" : counter_text(name, run);
+    if (!text.empty()) others.push_back(fmt::format("{} {}", n, text));
   });
   if (run.late_grants.count > 0) {
     others.push_back(fmt::format("{} granted up to {} after the timeout", *run.late_grants.count,
