@@ -8,7 +8,7 @@ endif()
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
-    clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
+    clients/client_features.cpp console/about.cpp console/output_file.cpp
     console/progress.cpp console/standard_streams.cpp console/terminal.cpp console/wrap.cpp
     execution/client_sizing.cpp
     execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp

@@ -13,7 +13,7 @@
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/agents/agents.hpp"
-#include "runner/console/build_text.hpp"
+#include "runner/console/about.hpp"
 #include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {

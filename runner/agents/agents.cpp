@@ -20,7 +20,7 @@
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"
 #include "runner/agents/launched.hpp"
-#include "runner/console/build_text.hpp"
+#include "runner/console/about.hpp"
 
 namespace lockmark::cli {
 namespace {

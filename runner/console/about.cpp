@@ -10,14 +10,24 @@
 namespace lockmark::cli {
 namespace {
 
+struct library {
+  const char* name;
+  const char* version;  // of Debian's package that it was built with; "unknown" elsewhere
+  const char* linked;   // "compiled in" or "shared"
+  const char* licence;  // its SPDX identifier
+};
+
+// From the table in deploy/package/libraries.cmake.
 constexpr library linked_libraries[] = {
 #include "lockmark_libraries.inc"  // made when CMake is configured
 };
 
 }  // namespace
 
-std::span<const library> libraries() {
-  return linked_libraries;
+std::string build_text() {
+  const run::build_info b = run::this_build();
+  return fmt::format("lockmark {} ({}{})", b.version, b.git_revision.substr(0, 12),
+                     b.git_dirty ? ", changed" : "");
 }
 
 std::string about() {

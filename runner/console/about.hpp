@@ -2,20 +2,12 @@
 // of what they install.
 #pragma once
 
-#include <span>
 #include <string>
 
 namespace lockmark::cli {
 
-struct library {
-  const char* name;
-  const char* version;  // of Debian's package that it was built with; "unknown" elsewhere
-  const char* linked;   // "compiled in" or "shared"
-  const char* licence;  // its SPDX identifier
-};
-
-// From the table in deploy/package/libraries.cmake.
-std::span<const library> libraries();
+// For people and for those who must have the same build: "lockmark 0.1.0 (1a2b3c4)".
+std::string build_text();
 
 // Version, revision, compiler, and the libraries with their licences; without the last line break.
 std::string about();
