@@ -5,7 +5,6 @@ if(LOCKMARK_AGENTS)
 else()
   set(agent_sources agents/agents_absent.cpp)
 endif()
-find_package(OpenSSL REQUIRED)
 lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/output_file.cpp

@@ -6,7 +6,6 @@
 #include <csignal>
 #include <functional>
 
-#include "deploy/local/fail_over.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/shell.hpp"
 #include "harness/api/driver.hpp"
@@ -25,44 +24,25 @@ constexpr duration look_again = 500us;
 // If holds are too short to hit one within this time, the latest holder gets the signal anyway.
 constexpr duration insist_on_hold_for = 1s;
 
-class local_injection final : public injection {
- public:
-  local_injection(reach& what, faults::fault_plan its) : injection(std::move(its)), reach_(what) {}
-
-  task<void> signal(loop& l, int number) override;
-  task<void> restart(loop& l, bool keeps_data) override;
-  task<void> set_clocks(loop& l, duration ahead) override;
-  task<void> set_links(loop& l, link_mode mode, duration by) override;
-  task<void> promote(loop& l) override;
-  task<void> shell(loop& l, std::string command) override;
-
- private:
-  task<void> for_each_server(loop& l, std::function<void(const std::string&)> act);
-  task<void> signal_participants(loop& l, faults::participant_signal what);
-
-  reach& reach_;
-};
+}  // namespace
 
 // By their own thread, since it takes time.
-task<void> local_injection::for_each_server(loop& l, std::function<void(const std::string&)> act) {
+task<void> injection::for_each_server(loop& l, std::function<void(const std::string&)> act) {
   if (servers.empty()) co_return;
-  task<void> done =
-      reach_.servers_thread.run(l, [this, &act] { std::ranges::for_each(servers, act); });
-  co_await std::move(done);
+  co_await reach_.servers_thread.run(l, [this, &act] { std::ranges::for_each(servers, act); });
 }
 
-task<void> local_injection::signal(loop& l, int number) {
+task<void> injection::signal(loop& l, int number) {
   using faults::participant_signal;
   const auto ending = number == SIGKILL ? participant_signal::kill : participant_signal::pause;
   co_await signal_participants(l, number == SIGCONT ? participant_signal::resume : ending);
-  task<void> done = for_each_server(
+  co_await for_each_server(
       l, [this, number](const std::string& server) { reach_.own->kill(server, number); });
-  co_await std::move(done);
 }
 
 // The holder may release its key before the signal reaches its machine. The next holder is then
 // the target.
-task<void> local_injection::signal_participants(loop& l, faults::participant_signal what) {
+task<void> injection::signal_participants(loop& l, faults::participant_signal what) {
   const bool resumes = what == faults::participant_signal::resume;
   const bool wants_holder = !resumes && plan.who == "holder" && plan.on.empty();
   const time_point insist_until = l.now() + insist_on_hold_for;
@@ -80,47 +60,42 @@ task<void> local_injection::signal_participants(loop& l, faults::participant_sig
   if (first != time_point::max()) began = first;
 }
 
-task<void> local_injection::restart(loop& l, bool keeps_data) {
+task<void> injection::restart(loop& l, bool keeps_data) {
   return for_each_server(
       l, [this, keeps_data](const std::string& server) { reach_.own->revive(server, keeps_data); });
 }
 
-task<void> local_injection::set_clocks(loop& l, duration ahead) {
+task<void> injection::set_clocks(loop& l, duration ahead) {
   return for_each_server(
       l, [this, ahead](const std::string& server) { reach_.own->jump_clock(server, ahead); });
 }
 
 // Replication has no proxies: its servers are told whom to follow.
-task<void> local_injection::set_links(loop& l, link_mode mode, duration by) {
+task<void> injection::set_links(loop& l, link_mode mode, duration by) {
   if (plan.who == "replication") {
     const auto set = mode == link_mode::pass ? local::mend_replication : local::cut_replication;
-    task<void> done = reach_.servers_thread.run(l, [this, set] { set(reach_.own->info()); });
-    co_await std::move(done);
+    co_await reach_.servers_thread.run(l, [this, set] { set(reach_.own->info()); });
   }
   if (!links.empty()) {
-    task<void> change = reach_.clients->proxies().set(l, links, mode, by);
-    co_await std::move(change);
+    co_await reach_.clients->proxies().set(l, links, mode, by);
   }
   if (!between.empty()) {
-    task<void> change = reach_.between->proxies().set(l, between, mode, by);
-    co_await std::move(change);
+    co_await reach_.between->proxies().set(l, between, mode, by);
   }
 }
 
-task<void> local_injection::promote(loop& l) {
-  task<void> moved = reach_.servers_thread.run(l, [this] {
+task<void> injection::promote(loop& l) {
+  co_await reach_.servers_thread.run(l, [this] {
     const auto done = local::fail_over(reach_.own->info(), reach_.key);
     servers = {done.from.empty() ? done.to : fmt::format("{} replaced by {}", done.from, done.to)};
     began = done.ordered;
   });
-  co_await std::move(moved);
 }
 
-task<void> local_injection::shell(loop& l, std::string command) {
+task<void> injection::shell(loop& l, std::string command) {
   local::ran said;
-  task<void> runs = reach_.commands_thread.run(
+  co_await reach_.commands_thread.run(
       l, [&said, &command] { said = local::run_shell(command, command_limit); });
-  co_await std::move(runs);
   if (said.in_time && said.status == 0) co_return;
   const std::string how = said.in_time ? fmt::format("ended with exit status {}", said.status)
                                        : "did not finish within 60 s";
@@ -129,8 +104,6 @@ task<void> local_injection::shell(loop& l, std::string command) {
                     said.output.empty() ? "" : ": ",
                     without_logins(without_echo(said.output, command)));
 }
-
-}  // namespace
 
 task<std::uint32_t> find_holder(loop& l, faults::participant_control& all) {
   const time_point deadline = l.now() + holder_within;
@@ -142,10 +115,6 @@ task<std::uint32_t> find_holder(loop& l, faults::participant_control& all) {
     co_await l.sleep_for(look_again);
   }
   throw no_server("no holder was found, because no client held a lock within 5 s");
-}
-
-std::unique_ptr<injection> new_injection(reach& what, faults::fault_plan plan) {
-  return std::make_unique<local_injection>(what, std::move(plan));
 }
 
 }  // namespace lockmark::inject

@@ -1,7 +1,7 @@
 // One fault in force on this machine: its targets and how each means affects them.
 #pragma once
 
-#include <memory>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -25,21 +25,32 @@ struct reach {
   faults::side_thread commands_thread{};
 };
 
-class injection : public faults::targets {
+class injection final : public faults::targets {
  public:
-  explicit injection(faults::fault_plan its) : plan(std::move(its)) {}
+  // `what` must outlive this.
+  injection(reach& what, faults::fault_plan its) : plan(std::move(its)), reach_(what) {}
+
+  task<void> signal(loop& l, int number) override;
+  task<void> restart(loop& l, bool keeps_data) override;
+  task<void> set_clocks(loop& l, duration ahead) override;
+  task<void> set_links(loop& l, faults::link_mode mode, duration by) override;
+  task<void> promote(loop& l) override;
+  task<void> shell(loop& l, std::string command) override;
 
   const faults::fault_plan plan;
   std::vector<std::string> servers{};
   std::vector<std::uint32_t> participants{};
   network::link_list links{};    // from clients to servers
   network::link_list between{};  // from servers to servers
+
+ private:
+  task<void> for_each_server(loop& l, std::function<void(const std::string&)> act);
+  task<void> signal_participants(loop& l, faults::participant_signal what);
+
+  reach& reach_;
 };
 
 // A participant that holds a key. Throws no_server if there is none for 5 s.
 task<std::uint32_t> find_holder(loop& l, faults::participant_control& all);
-
-// `what` outlives it.
-std::unique_ptr<injection> new_injection(reach& what, faults::fault_plan plan);
 
 }  // namespace lockmark::inject

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "deploy/inject/local_injector.hpp"
-#include "deploy/local/fail_over.hpp"
 #include "deploy/local/roles.hpp"
 #include "harness/base/errors.hpp"
 
@@ -92,7 +91,7 @@ void local_injector::check_servers(const fault_plan& plan) const {
         "commands with {{do: run, command: ..., undo: ...}}",
         name);
   }
-  if (needs_of({plan}).promotion && !local::can_fail_over(topology)) {
+  if (needs_of({plan}).promotion && !local::has_replicas(topology)) {
     throw usage_error(
         "faults: fail_over supports redis-sentinel, redis-cluster, mysql-replicated and "
         "postgres-replicated, but not {}{}",
@@ -101,7 +100,7 @@ void local_injector::check_servers(const fault_plan& plan) const {
                                        : ", which has no replica to promote");
   }
   if (plan.who == "replication" && (plan.what->on_client() != faults::client_effect::cut_off ||
-                                    !local::can_cut_replication(topology))) {
+                                    !local::has_replicas(topology))) {
     throw usage_error(
         "faults: 'who: replication' works only with 'do: cut', and only on redis-sentinel, "
         "redis-cluster, mysql-replicated and postgres-replicated");
@@ -126,7 +125,7 @@ void local_injector::check_role(const fault_plan& plan, std::string_view topolog
         "faults: 'who: {}' works only with local servers; use 'who: server NAME' with one of {}",
         plan.who, fmt::join(serving(), ", "));
   }
-  const bool replicated = local::can_cut_replication(topology) || local::elects_leader(topology);
+  const bool replicated = local::has_replicas(topology) || local::elects_leader(topology);
   if (follows && !replicated) {
     throw usage_error("faults: {} has no replicas", topology);
   }

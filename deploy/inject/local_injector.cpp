@@ -148,9 +148,8 @@ task<bool> local_injector::awaited(loop& l, fault_plan plan, time_point deadline
   const bool of_holder = plan.who == "holder" && plan.answered.empty();
   std::uint64_t left = of_holder ? plan.nth : 1;
   while (!stopping_) {
-    task<std::ptrdiff_t> answer = network_->proxies().await(
+    const std::ptrdiff_t hit = co_await network_->proxies().await(
         l, links, plan.on, of_holder ? 1 : plan.nth, deadline, plan.answered);
-    const std::ptrdiff_t hit = co_await std::move(answer);
     if (hit < 0) break;
     const auto link = static_cast<std::size_t>(hit);
     if (of_holder && reach_.participants != nullptr) co_await reach_.participants->refresh(l);
@@ -196,15 +195,13 @@ task<void> local_injector::let_go(loop& l, std::size_t link) {
 task<active_fault> local_injector::begin(loop& l, fault_plan plan) {
   const int handle = ++last_handle_;
   // In the map before it takes effect: half-done faults are undone too.
-  injection& at = *on_.try_emplace(handle, new_injection(reach_, std::move(plan))).first->second;
+  injection& at = on_.try_emplace(handle, reach_, std::move(plan)).first->second;
   const std::ptrdiff_t held = take_held(at.plan);
   std::exception_ptr failure;
   try {
-    task<void> aiming = aim(l, &at, held);
-    co_await std::move(aiming);
+    co_await aim(l, &at, held);
     at.began = l.now();
-    task<void> starting = at.plan.what->inject(l, at.plan, at);
-    co_await std::move(starting);
+    co_await at.plan.what->inject(l, at.plan, at);
   } catch (...) {
     failure = std::current_exception();
   }
@@ -235,12 +232,9 @@ task<void> local_injector::aim(loop& l, injection* at, std::ptrdiff_t held) {
 
 task<void> local_injector::aim_at_servers(loop& l, injection* at) {
   const fault_plan& plan = at->plan;
-  task<void> search =
-      reach_.servers_thread.run(l, [this, at] { at->servers = find_servers(at->plan); });
-  co_await std::move(search);
+  co_await reach_.servers_thread.run(l, [this, at] { at->servers = find_servers(at->plan); });
   if (!plan.with.empty()) {
-    task<std::vector<std::uint32_t>> company = find_participants(l, plan.with, -1);
-    at->participants = co_await std::move(company);
+    at->participants = co_await find_participants(l, plan.with, -1);
   }
   if (!plan.what->of_links()) co_return;
   if (faults::hits_one_link(plan)) {
@@ -255,8 +249,7 @@ task<void> local_injector::aim_at_participants(loop& l, injection* at, std::ptrd
   if (reach_.participants == nullptr) {
     throw usage_error("faults: this run has no participant processes to inject the fault into");
   }
-  task<std::vector<std::uint32_t>> search = find_participants(l, at->plan.who, held);
-  at->participants = co_await std::move(search);
+  at->participants = co_await find_participants(l, at->plan.who, held);
   if (!at->plan.what->of_links()) co_return;
   for (const std::uint32_t p : at->participants) {
     const network::link_list its = network_->links_of(p);
@@ -269,18 +262,16 @@ task<void> local_injector::aim_at_participants(loop& l, injection* at, std::ptrd
 task<void> local_injector::end(loop& l, fault_plan, active_fault which) {
   const auto ended = on_.extract(which.handle);
   if (ended.empty()) co_return;
-  injection& at = *ended.mapped();
-  task<void> undoing = at.plan.what->undo(l, at.plan, at);
-  co_await std::move(undoing);
+  injection& at = ended.mapped();
+  co_await at.plan.what->undo(l, at.plan, at);
 }
 
 task<void> local_injector::end_all(loop& l) {
   while (!on_.empty()) {
     const auto ended = on_.extract(on_.begin());
-    injection& at = *ended.mapped();
+    injection& at = ended.mapped();
     try {
-      task<void> undoing = at.plan.what->undo(l, at.plan, at);
-      co_await std::move(undoing);
+      co_await at.plan.what->undo(l, at.plan, at);
     } catch (const std::exception&) {
       // The run is over, and its own ending reports the trouble.
     }

@@ -2,7 +2,6 @@ add_subdirectory(clock_shim)
 add_subdirectory(link_shim)
 add_subdirectory(session_shim)
 
-find_package(OpenSSL REQUIRED)
 backend_sources(topologies local/*.cpp)
 lockmark_library(lm_local OPTIMIZE Og
   SOURCES
@@ -10,7 +9,7 @@ lockmark_library(lm_local OPTIMIZE Og
     ports.cpp probe.cpp process.cpp record.cpp registry.cpp roles.cpp settings.cpp
     leader_crash.cpp server_settings.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp
     effective_settings.cpp ../../drivers/local_servers.cpp ${topologies}
-  USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::SSL)
+  USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json lm_tls)
 backend_sources(settings local/*.mustache)
 lockmark_templates(lm_local lockmark::local FILES ${settings})
 add_dependencies(lm_local lockmark_session)

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <poll.h>
-#include <unistd.h>
 
 #include <charconv>
 #include <cstdlib>
@@ -12,7 +11,6 @@
 #include "deploy/local/process.hpp"
 #include "deploy/local/shell.hpp"
 #include "deploy/local/versions.hpp"
-#include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::local {
@@ -71,21 +69,11 @@ std::vector<cluster_node> nodes_told_by(const server_info& server) {
   return all;
 }
 
-// The reply goes to a file because run_shell() keeps only the end of a long output.
-std::string ask_server(const cluster_info& cluster, const server_info& server,
-                       const probe& request) {
-  if (!kind_of(cluster.topology).ends_with("-tls")) {
-    return answer_of(request, server.port, client_patience);
+std::string ask_server(const cluster_info& cluster, const server_info& server, probe request) {
+  if (kind_of(cluster.topology).ends_with("-tls")) {
+    request.tls_folder = std::filesystem::path(cluster.directory) / server.name;
   }
-  const auto folder = std::filesystem::path(cluster.directory) / server.name;
-  const std::string file = fmt::format("reply-{}", getpid());
-  run_shell(fmt::format("cd '{}' && exec openssl s_client -quiet -CAfile ca.pem "
-                        "-connect 127.0.0.1:{} >{} <<'END'\n{}\nEND",
-                        folder.string(), server.port, file, request.question),
-            client_patience);
-  std::string reply = readable_text(folder / file);
-  std::filesystem::remove(folder / file);
-  return reply;
+  return answer_of(request, server.port, client_patience);
 }
 
 std::string ask_postgres(const cluster_info& cluster, const server_info& server,

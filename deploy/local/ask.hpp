@@ -38,9 +38,8 @@ struct cluster_node {
 // Those that one node knows; none if it does not answer.
 std::vector<cluster_node> nodes_told_by(const server_info& server);
 
-// The reply, within ten seconds. With TLS, the request must make the server close the connection.
-std::string ask_server(const cluster_info& cluster, const server_info& server,
-                       const probe& request);
+// The reply, within ten seconds. Uses TLS if the topology does.
+std::string ask_server(const cluster_info& cluster, const server_info& server, probe request);
 
 // psql's output for these statements as the superuser, within ten seconds, each a transaction of
 // its own; empty if one failed, a newline if there are no rows.

@@ -29,10 +29,10 @@ using testing::MatchesRegex;
 using testing::SizeIs;
 
 // The probe of a topology's first server.
-probe probe_of(const std::string& topology) {
+probe probe_of(const cluster_info& running) {
   port_source ports{std::nullopt};
-  site where{testing::TempDir(), ports};
-  return find_topology(topology).make(where).servers.at(0).ready;
+  site where{running.directory, ports};
+  return find_topology(running.topology).make(where).servers.at(0).ready;
 }
 
 class each_topology : public testing::TestWithParam<std::string> {};
@@ -43,7 +43,7 @@ TEST_P(each_topology, starts_and_answers) {
   ASSERT_FALSE(running.servers().empty());
   for (const server_info& server : running.servers()) EXPECT_TRUE(is_running(server.pid));
   const server_info& first = running.servers().front();
-  EXPECT_TRUE(answers(probe_of(GetParam()), first.port, 1s));
+  EXPECT_TRUE(answers(probe_of(running.info()), first.port, 1s));
   const server_info& last = running.servers().back();
   EXPECT_NE(running.target().find(fmt::format("127.0.0.1:{}", last.port)), std::string::npos);
 }

@@ -1,6 +1,5 @@
 // A replica is promoted while the old master lives, and after its death; confirmed by querying the
 // servers.
-#include "deploy/local/fail_over.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -28,14 +27,14 @@ const server_info& named(const cluster& servers, const std::string& name) {
 }
 
 TEST(fail_over, is_not_for_every_topology) {
-  EXPECT_TRUE(can_fail_over("redis-sentinel"));
-  EXPECT_TRUE(can_fail_over("redis-cluster"));
-  EXPECT_TRUE(can_fail_over("mysql-replicated"));
-  EXPECT_TRUE(can_fail_over("postgres-replicated"));
+  EXPECT_TRUE(has_replicas("redis-sentinel"));
+  EXPECT_TRUE(has_replicas("redis-cluster"));
+  EXPECT_TRUE(has_replicas("mysql-replicated"));
+  EXPECT_TRUE(has_replicas("postgres-replicated"));
   for (const char* other :
        {"redis", "zookeeper-3", "etcd-3", "mysql", "mysql-galera", "redis-independent",
         "redis-clusters", "postgres", "postgres-pgbouncer"}) {
-    EXPECT_FALSE(can_fail_over(other)) << other;
+    EXPECT_FALSE(has_replicas(other)) << other;
   }
 }
 

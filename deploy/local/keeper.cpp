@@ -168,14 +168,14 @@ void keeper::revive(server& which, bool with_data) {
 
 // Ends every remaining process group, with SIGTERM first, and removes the directory.
 void keeper::stop_all() noexcept {
-  for (const auto& [pid, lives] : living_) {
+  for (const pid_t pid : living_) {
     const auto of = std::ranges::find(servers_, pid, &server::pid);
     kill(-pid, of == servers_.end() ? SIGTERM : of->spec.stop_signal);
     kill(-pid, SIGCONT);  // a stopped process could not obey
     for (const pid_t child : children_of(pid)) kill(child, SIGCONT);
   }
   wait_for_all(clock_.now() + grace);
-  for (const auto& [pid, lives] : living_) kill(-pid, SIGKILL);
+  for (const pid_t pid : living_) kill(-pid, SIGKILL);
   wait_for_all(clock_.now() + grace);
   kill_escaped();
   directory_.remove();

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,8 +69,8 @@ class keeper {
   unique_fd signals_;
   temporary_directory directory_;
   std::vector<server> servers_;
-  std::map<pid_t, int> ended_;    // pid -> status, of children already reaped
-  std::map<pid_t, bool> living_;  // children not reaped yet; each leads its process group
+  std::map<pid_t, int> ended_;  // pid -> status, of children already reaped
+  std::set<pid_t> living_;      // children not reaped yet; each leads its process group
   std::string target_;
   bool detached_ = false;
   bool told_to_end_ = false;

@@ -153,7 +153,7 @@ pid_t keeper::launch_in(const std::filesystem::path& folder, const std::filesyst
                         const std::vector<std::string>& argv,
                         const std::vector<std::string>& environment) {
   const pid_t pid = spawn({argv, folder, log, environment}).release();  // see reap()
-  living_[pid] = true;
+  living_.insert(pid);
   ended_.erase(pid);
   return pid;
 }

@@ -1,17 +1,11 @@
 #include "deploy/local/probe.hpp"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <poll.h>
-#include <sys/socket.h>
-
-#include <cerrno>
+#include <array>
 #include <memory>
-#include <utility>
 
-#include "deploy/local/process.hpp"
+#include "harness/base/async/scope.hpp"
+#include "harness/base/async/transport.hpp"
+#include "harness/base/files.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -21,61 +15,34 @@ verdict judge_redis(std::string_view answer) {
   return answer.starts_with("+PONG") ? verdict::ready : verdict::not_yet;  // or -LOADING
 }
 
-bool wait_for(const unique_fd& socket, short events, time_point deadline) {
-  pollfd watched{socket.get(), events, 0};
-  return poll(&watched, 1, left_ms(deadline)) > 0;
-}
-
-unique_fd connect_to(int port, time_point deadline) {
-  unique_fd connection{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const auto* generic = reinterpret_cast<const sockaddr*>(&address);
-  if (connect(connection.get(), generic, sizeof address) == 0) return connection;
-  if (errno != EINPROGRESS || !wait_for(connection, POLLOUT, deadline)) return {};
-  return connection;
-}
-
-bool send_pending(BIO* out, const unique_fd& connection) {
-  char* bytes = nullptr;
-  const long size = BIO_get_mem_data(out, &bytes);
-  if (size <= 0) return true;
-  const bool sent =
-      send(connection.get(), bytes, static_cast<std::size_t>(size), MSG_NOSIGNAL) == size;
-  static_cast<void>(BIO_reset(out));
-  return sent;
-}
-
-// OpenSSL writes to memory, because its own writes to a socket can raise SIGPIPE. The server's
-// certificate is not checked, because a probe carries no secrets.
-std::string answer_over_tls(const probe& ask, const unique_fd& connection, time_point deadline) {
-  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context(SSL_CTX_new(TLS_client_method()),
-                                                             SSL_CTX_free);
-  const std::unique_ptr<SSL, void (*)(SSL*)> tls(SSL_new(context.get()), SSL_free);
-  if (!tls) return {};
-  SSL_use_certificate_chain_file(tls.get(), (ask.tls_folder + "/client.pem").c_str());
-  SSL_use_PrivateKey_file(tls.get(), (ask.tls_folder + "/client.key").c_str(), SSL_FILETYPE_PEM);
-  BIO* const out = BIO_new(BIO_s_mem());
-  SSL_set_bio(tls.get(), BIO_new_socket(connection.get(), BIO_NOCLOSE), out);
-  SSL_set_connect_state(tls.get());
-  std::string answer;
-  for (bool asked = false;;) {
-    char bytes[1024];
-    std::size_t count = 0;
-    ERR_clear_error();
-    const int done =
-        asked ? SSL_read_ex(tls.get(), bytes, sizeof bytes, &count)
-              : SSL_write_ex(tls.get(), ask.question.data(), ask.question.size(), &count);
-    if (done != 1 && SSL_get_error(tls.get(), done) != SSL_ERROR_WANT_READ) return {};
-    if (!send_pending(out, connection)) return {};
-    if (done != 1 && !wait_for(connection, POLLIN, deadline)) return {};
-    if (done != 1 || !std::exchange(asked, true)) continue;
-    answer.append(bytes, count);
-    const verdict said = ask.judge(answer);
-    if (said != verdict::more) return said == verdict::ready ? answer : std::string{};
+// Null without TLS. A request may contain a password, so the server's certificate is checked.
+std::shared_ptr<const tls_context> tls_context_in(const std::string& folder) {
+  if (folder.empty()) return nullptr;
+  tls_settings settings;
+  settings.ca = folder + "/ca.pem";
+  if (has_file(folder + "/client.pem")) {
+    settings.cert = folder + "/client.pem";
+    settings.key = folder + "/client.key";
   }
+  return std::make_shared<tls_context>(settings);
+}
+
+// Sets `answer` once the judge calls it ready.
+task<void> run_probe(loop& l, const probe& ask, std::uint16_t port, time_point deadline,
+                     std::string& answer) {
+  transport server(l, tls_context_in(ask.tls_folder));
+  std::error_code error = co_await server.connect("127.0.0.1", port, deadline);
+  if (!error) error = co_await server.write_all(ask.question, deadline);
+  if (error) co_return;
+  std::string so_far;
+  std::array<char, 4096> buffer{};
+  verdict judged = verdict::more;
+  while (judged == verdict::more) {
+    const received got = co_await server.read_some(buffer, deadline);
+    if (got.error) co_return;
+    judged = ask.judge(so_far.append(buffer.data(), got.bytes));
+  }
+  if (judged == verdict::ready) answer = std::move(so_far);
 }
 
 }  // namespace
@@ -85,24 +52,11 @@ probe redis_probe() {
 }
 
 std::string answer_of(const probe& ask, int port, duration time_limit) {
-  const time_point deadline = real_clock{}.now() + time_limit;
-  const unique_fd connection = connect_to(port, deadline);
-  if (!connection) return {};
-  if (!ask.tls_folder.empty()) return answer_over_tls(ask, connection, deadline);
-  const auto size = static_cast<ssize_t>(ask.question.size());
-  if (send(connection.get(), ask.question.data(), ask.question.size(), MSG_NOSIGNAL) != size) {
-    return {};
-  }
+  const real_clock clock;
+  loop l(clock);
   std::string answer;
-  while (wait_for(connection, POLLIN, deadline)) {
-    char bytes[1024];
-    const ssize_t count = recv(connection.get(), bytes, sizeof bytes, 0);
-    if (count <= 0) return {};
-    answer.append(bytes, static_cast<std::size_t>(count));
-    const verdict said = ask.judge(answer);
-    if (said != verdict::more) return said == verdict::ready ? answer : std::string{};
-  }
-  return {};
+  run_to_end(l, run_probe(l, ask, static_cast<std::uint16_t>(port), l.now() + time_limit, answer));
+  return answer;
 }
 
 bool answers(const probe& ask, int port, duration time_limit) {

@@ -21,7 +21,7 @@ enum class verdict {
 struct probe {
   std::string question;  // empty if the server speaks first
   verdict (*judge)(std::string_view answer) = nullptr;
-  // If set, the probe uses TLS, with client.pem and client.key from this folder.
+  // If set, the probe uses TLS, with ca.pem from this folder, and client.pem if it has one.
   std::string tls_folder{};
 };
 

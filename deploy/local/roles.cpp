@@ -149,16 +149,12 @@ bool elects_leader(std::string_view topology) {
   return servers_of(topology).elects_leader && is_ensemble(topology);
 }
 
-bool can_cut_replication(std::string_view topology) {
+bool has_replicas(std::string_view topology) {
   return matches_any(servers_of(topology).replicated, kind_of(topology));
 }
 
-bool can_fail_over(std::string_view topology) {
-  return can_cut_replication(topology);
-}
-
 promotion fail_over(const cluster_info& cluster, std::string_view key) {
-  if (!can_fail_over(cluster.topology)) {
+  if (!has_replicas(cluster.topology)) {
     throw start_error(fmt::format("{} has no replica to promote", cluster.topology));
   }
   return servers_of(cluster.topology).fail_over(cluster, key);

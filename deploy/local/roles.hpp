@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "deploy/local/record.hpp"
+#include "harness/base/time/clock.hpp"
 
 namespace lockmark::local {
 
@@ -36,13 +37,26 @@ bool can_partition(std::string_view topology);
 // Whether the servers of this topology elect their leader themselves.
 bool elects_leader(std::string_view topology);
 
-// Whether the replication of this topology can be cut while its servers run.
-bool can_cut_replication(std::string_view topology);
+// Whether this topology has replicas that can be promoted, and cut off while their servers run. An
+// ensemble has none: its servers elect a new leader when the old one is gone.
+bool has_replicas(std::string_view topology);
 
 // Masters stop sending to their replicas, whatever the roles; clients, sentinels and the bus of a
 // Redis Cluster notice nothing. Throws start_error.
 void cut_replication(const cluster_info& cluster);
 // Undoes it on every server that answers. Throws start_error if none does.
 void mend_replication(const cluster_info& cluster);
+
+inline constexpr duration fail_over_limit = std::chrono::seconds{10};
+
+struct promotion {
+  std::string from;  // the former leader; empty: there was none any more
+  std::string to;
+  time_point ordered{};  // taken before the first command that changes anything
+};
+
+// Returns when the new master leads, and no other server does. `key`: in a Redis Cluster, selects
+// the master. Blocks, for some ten seconds at most. Throws start_error.
+promotion fail_over(const cluster_info& cluster, std::string_view key);
 
 }  // namespace lockmark::local

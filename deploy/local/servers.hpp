@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "deploy/local/fail_over.hpp"
+#include "deploy/local/roles.hpp"
 #include "deploy/local/topology.hpp"
 
 namespace lockmark::local {

@@ -31,7 +31,6 @@ struct server_counter {
   bool has_data;  // this server's copy of the replicated data is the one to count
   state_counts& sums;
 
-  // With TLS, the request must make the server close the connection.
   std::string ask(const probe& request) const;
   // Adds the number in the reply's line "NAME NUMBER", or refuses. The default name is the noun.
   void add(const std::string& noun, std::string_view reply, std::string_view name = {});

@@ -20,7 +20,7 @@ target_link_libraries(lm_etcd_wire PUBLIC ${PROTOBUF} Threads::Threads)
 lockmark_library(lm_etcd_protocol OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES connection/grpc_frames.cpp connection/grpc_session.cpp connection/messages.cpp
     connection/status.cpp
-  USES fmt::fmt lm_etcd_wire ${NGHTTP2})
+  USES fmt::fmt lm_base lm_etcd_wire ${NGHTTP2})
 target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
 lockmark_library(lm_etcd OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES connection/channel.cpp connection/channel_calls.cpp connection/leases.cpp

@@ -13,7 +13,6 @@
 
 #include "drivers/etcd/backend.hpp"
 #include "drivers/etcd/connection/leases.hpp"
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/connection/required_call.hpp"
 #include "drivers/etcd/connection/watches.hpp"
 #include "drivers/etcd/inspection/keyspace.hpp"

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "deploy/local/cluster.hpp"
-#include "deploy/local/fail_over.hpp"
+#include "deploy/local/roles.hpp"
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/postgres.hpp"

@@ -4,7 +4,7 @@ lockmark_library(lm_base OPTIMIZE O2
     memory_file.cpp numerals.cpp quota_baseline.cpp redact.cpp utf8.cpp url_text.cpp
     messages/messages.cpp
     process/child_process.cpp process/interrupts.cpp process/password_command.cpp
-    process/password_source.cpp process/process.cpp process/process_guard.cpp process/syscalls.cpp
+    process/password_source.cpp process/process.cpp process/syscalls.cpp
   USES fmt::fmt ${LOCKMARK_UTF8PROC})
 # Debian's name of it, or nothing elsewhere.
 set_source_files_properties(process/process.cpp PROPERTIES

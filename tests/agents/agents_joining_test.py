@@ -139,15 +139,9 @@ class Quick(Case):
 
     def test_an_agent_names_its_clock_if_the_invitation_is_not_valid(self):
         self.call("invitation")
-        # Older versions gave their certificates a start date, as openssl does.
-        self.make_certificate()
-        body = "".join((self.path / "cert").read_text().splitlines()[1:-1])
-        (self.path / "older").write_text(f"lockmark-invitation-1.00.{body}")
-        for invitation, offset, cause in (("invitation", "+1y", "expired on"),
-                                          ("older", "-2h", "is not valid before")):
-            agent = self.start("agent", "--join", self.closed_port(), "--invitation", invitation,
-                               launcher=[*FAKETIME.split(), offset])
-            self.check_agent_fails(agent, f"{cause} .* this machine's clock shows")
+        agent = self.start("agent", "--join", self.closed_port(), "--invitation", "invitation",
+                           launcher=[*FAKETIME.split(), "+1y"])
+        self.check_agent_fails(agent, "expired on .* this machine's clock shows")
 
     def test_an_agent_says_why_it_cannot_connect(self):
         self.call("invitation")
@@ -200,7 +194,7 @@ class Quick(Case):
                 line.sendall(start_of_large_call(method))
                 with line.makefile("rb") as replies:
                     self.assertLessEqual(window_until_end_of_call(replies), 256 << 10)
-        read_until(coordinator, "a caller at 127.0.0.1 was refused: .* an older lockmark")
+        read_until(coordinator, "a caller at 127.0.0.1 was refused: it sent no token")
 
     def test_the_coordinator_says_why_nobody_came(self):
         nobody = r"joined 127.0.0.1:\d+ within 3 s; no agent connected to that address"

@@ -108,7 +108,7 @@ void check_process_starts(std::string_view path, std::string_view code,
   }
 }
 
-// g++ 12 skips such a condition where the body says `continue`, and goes round for ever.
+// GCC 16 skips such a condition at a `continue`, so the loop runs again without checking it.
 void check_conditions(std::string_view path, std::string_view code, std::vector<violation>& found) {
   int number = 0;
   for (const std::string_view line : lines_of(code)) {
@@ -116,7 +116,7 @@ void check_conditions(std::string_view path, std::string_view code, std::vector<
     const auto end_of_body = line.find("} while (");
     if (end_of_body == line.npos || line.find("co_await", end_of_body) == line.npos) continue;
     found.push_back({std::string{path}, number,
-                     "awaits in the condition of a do loop, which g++ 12 skips at a continue: "
+                     "awaits in the condition of a do loop, which GCC skips at a continue: "
                      "await in the body"});
   }
 }

@@ -26,7 +26,8 @@ channel::channel(loop& l, scope& tasks, const servers& where, std::size_t first,
       where_(where),
       count_(count),
       member_(first % where.hosts.size()),
-      poked_(l) {}
+      poked_(l),
+      changed_(l) {}
 
 std::shared_ptr<channel> channel::open(loop& l, scope& tasks, const servers& where,
                                        std::size_t first, traffic& count) {
@@ -39,23 +40,11 @@ void channel::close() {
   closing_ = true;
   lose("closed");
   for (const auto& old : draining_) old->close();
-  wake_everybody();
+  changed_.wake_all();
   poked_.set();
 }
 
 // Waiting for a connection ----------------------------------------------------------------------
-
-task<bool> channel::changed_by(time_point deadline) {
-  signal changed{loop_};
-  waiting_for_change_.push_back(&changed);
-  const bool woken = co_await changed.wait_until(deadline);
-  std::erase(waiting_for_change_, &changed);
-  co_return woken;
-}
-
-void channel::wake_everybody() {
-  for (signal* const waiter : waiting_for_change_) waiter->set();
-}
 
 void channel::check_usable() const {
   if (!useless_.empty()) throw no_server(useless_);
@@ -64,7 +53,7 @@ void channel::check_usable() const {
 task<bool> channel::connected_by(time_point deadline) {
   bool in_time = true;
   while (in_time && !open_ && !closing_ && useless_.empty()) {
-    in_time = co_await changed_by(deadline);
+    in_time = co_await changed_.wait_until(deadline);
   }
   check_usable();
   co_return open_;
@@ -74,7 +63,7 @@ task<bool> channel::connected_at_once(time_point deadline) {
   bool in_time = true;
   while (in_time && !open_ && !closing_ && useless_.empty() &&
          failed_in_row_ < where_.hosts.size()) {
-    in_time = co_await changed_by(deadline);
+    in_time = co_await changed_.wait_until(deadline);
   }
   check_usable();
   co_return open_;
@@ -218,7 +207,7 @@ void channel::detach() {
   logging_in_ = false;
   bad_news_.clear();
   for (const auto& [id, t] : std::exchange(talks_, {})) t.listener->on_over(trouble::unknown);
-  wake_everybody();
+  changed_.wake_all();
 }
 
 void channel::distrust(std::string why) {
@@ -230,7 +219,7 @@ void channel::now_open() {
   failed_in_row_ = 0;
   useless_in_row_ = 0;
   if (std::exchange(was_open_, true)) ++count_.reconnects;
-  wake_everybody();
+  changed_.wake_all();
 }
 
 // Writing ---------------------------------------------------------------------------------------

@@ -24,6 +24,7 @@
 #include "harness/api/driver.hpp"
 #include "harness/base/async/scope.hpp"
 #include "harness/base/async/signal.hpp"
+#include "harness/base/async/wait_queue.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::etcd {
@@ -180,8 +181,6 @@ class channel final : public std::enable_shared_from_this<channel> {
   void flush_soon();
   static task<void> write_rest(std::shared_ptr<channel> self, std::shared_ptr<line> here);
 
-  task<bool> changed_by(time_point deadline);
-  void wake_everybody();
   void check_usable() const;
   task<answer> ask(std::string_view path, const std::string& request, time_point deadline);
 
@@ -216,7 +215,7 @@ class channel final : public std::enable_shared_from_this<channel> {
   std::string useless_;   // why no attempt can succeed any more
   std::string bad_news_;  // a message of a talk that is none
   signal poked_;
-  std::vector<signal*> waiting_for_change_;
+  wait_queue changed_;  // callers that wait for the connection or for a login
   struct open_talk {
     talk* listener;
     std::string path;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "drivers/etcd/connection/channel_line.hpp"
-#include "drivers/etcd/connection/paths.hpp"
+#include "drivers/etcd/connection/messages.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -3,7 +3,6 @@
 
 #include "drivers/etcd/connection/channel_line.hpp"
 #include "drivers/etcd/connection/messages.hpp"
-#include "drivers/etcd/connection/paths.hpp"
 #include "harness/base/async/credentials.hpp"
 
 namespace lockmark::etcd {
@@ -66,7 +65,7 @@ task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> 
   self->logged_in_at_ = self->loop_.now();
   self->logging_in_ = false;
   if (self->open_) {
-    self->wake_everybody();
+    self->changed_.wake_all();
   } else {
     self->now_open();
   }
@@ -84,7 +83,7 @@ task<void> channel::log_in_again(std::uint64_t rejected, time_point deadline) {
   }
   bool in_time = true;
   while (in_time && logging_in_ && token_number_ == rejected)
-    in_time = co_await changed_by(deadline);
+    in_time = co_await changed_.wait_until(deadline);
 }
 
 }  // namespace lockmark::etcd

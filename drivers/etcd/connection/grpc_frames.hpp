@@ -1,5 +1,5 @@
-// gRPC's framing: messages within the data of an HTTP/2 stream, and the text of its status. Bytes
-// in, values out; knows no HTTP/2.
+// gRPC's framing: messages within the data of an HTTP/2 stream. Bytes in, values out; knows no
+// HTTP/2.
 //
 // Source: github.com/grpc/grpc, doc/PROTOCOL-HTTP2.md.
 #pragma once
@@ -39,9 +39,5 @@ class message_splitter {
   std::size_t taken_ = 0;  // of bytes_
   std::string wrong_;
 };
-
-// The text of a grpc-message header, whose bytes other than printable ASCII are percent-encoded. An
-// encoding that is none is left as it is.
-std::string percent_decoded(std::string_view text);
 
 }  // namespace lockmark::etcd

@@ -48,6 +48,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   assert(bytes.starts_with(again));
   assert(whole.wrong || whole.inside == (again.size() < bytes.size()));
-  assert(percent_decoded(bytes).size() <= bytes.size());
   return 0;
 }

@@ -57,13 +57,5 @@ TEST(message_splitter, refuses_compression) {
   EXPECT_THAT(s.wrong(), HasSubstr("compressed"));
 }
 
-TEST(percent_decoded, leaves_alone_what_is_no_code) {
-  EXPECT_EQ(percent_decoded("etcdserver: no leader"), "etcdserver: no leader");
-  EXPECT_EQ(percent_decoded("50%25 of %C3%bc"), "50% of \xc3\xbc");
-  EXPECT_EQ(percent_decoded("%"), "%");
-  EXPECT_EQ(percent_decoded("%4"), "%4");
-  EXPECT_EQ(percent_decoded("%zz%41"), "%zzA");
-}
-
 }  // namespace
 }  // namespace lockmark::etcd

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "drivers/etcd/connection/grpc_frames.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/base/whole_number.hpp"
 
 namespace lockmark::etcd {
@@ -100,7 +101,10 @@ struct grpc_session::callbacks {
     const std::string_view value = text_of(value_bytes, value_size);
     if (name == ":status") s->http_status = number_in(value).value_or(0);
     if (name == "content-type") s->is_grpc = value.starts_with("application/grpc");
-    if (name == "grpc-message") s->words = percent_decoded(value.substr(0, longest_words));
+    if (name == "grpc-message") {
+      // gRPC's specification allows passing on the encoded text if it cannot be decoded.
+      s->words = percent_decoded(value).value_or(std::string(value)).substr(0, longest_words);
+    }
     if (name == "grpc-status") {
       s->status = number_in(value);
       if (!s->status) return fail(self, "a gRPC status that is not a number");

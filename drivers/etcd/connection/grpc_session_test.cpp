@@ -115,6 +115,14 @@ TEST(grpc_session, tells_the_servers_words) {
   EXPECT_THAT(h.messages, IsEmpty());
 }
 
+TEST(grpc_session, passes_on_words_that_cannot_be_decoded) {
+  heard h([](fake_peer& p, const fake_peer::call& c) { p.end(c.id, 14, "100%"); });
+  h.ask("");
+  EXPECT_TRUE(h.exchange());
+  ASSERT_EQ(h.ends.size(), 1U);
+  EXPECT_EQ(h.ends[0].message, "100%");
+}
+
 // Messages both ways; then the server ends it, though the client had more to say.
 TEST(grpc_session, talks) {
   heard h([](fake_peer& p, const fake_peer::call& c) {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "drivers/etcd/connection/paths.hpp"
-
 namespace lockmark::etcd {
 namespace {
 

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "drivers/etcd/connection/paths.hpp"
-
 namespace lockmark::etcd {
 namespace {
 
@@ -14,6 +12,16 @@ bool may_come_yet(const answer& said) {
 }
 
 }  // namespace
+
+task<std::string> optional_call(channel& to, std::string_view path, std::string request,
+                                time_point deadline) {
+  try {
+    const answer said = co_await to.call(path, std::move(request), deadline);
+    co_return said.body;
+  } catch (const no_server&) {
+    co_return "";
+  }
+}
 
 task<std::string> required_call(loop& l, channel& to, std::string_view path, std::string request,
                                 time_point deadline) {

@@ -1,5 +1,5 @@
-// Idempotent calls that set-up and clean-up depend on. They are repeated until the deadline while
-// the cluster has no leader or the channel reconnects. All throw no_server.
+// Idempotent calls for set-up and clean-up. Required ones are repeated until the deadline while the
+// cluster has no leader or the channel reconnects, and throw no_server.
 #pragma once
 
 #include <string>
@@ -9,6 +9,10 @@
 #include "drivers/etcd/connection/messages.hpp"
 
 namespace lockmark::etcd {
+
+// The body of the reply, or an empty string if the one attempt fails in any way.
+task<std::string> optional_call(channel& to, std::string_view path, std::string request,
+                                time_point deadline);
 
 // Returns the body of the reply.
 task<std::string> required_call(loop& l, channel& to, std::string_view path, std::string request,

@@ -6,6 +6,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <tuple>
 #include <vector>
 
 #include "drivers/etcd/framing/etcd_errors.hpp"
@@ -13,6 +16,7 @@
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
 #include "harness/base/base64.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
@@ -49,69 +53,64 @@ std::string gateway_method(std::string_view line) {
   return path.starts_with('/') ? printable(path, max_name_size) : "HTTP";
 }
 
-// The values of the scalar members with this name, at any depth, without quotes.
-std::vector<std::string_view> json_members(std::string_view json, std::string_view name) {
-  constexpr std::size_t max_values = 12;
-  const std::string quoted_name = in_quotes(name);
-  std::vector<std::string_view> values;
-  for (std::size_t at = json.find(quoted_name);
-       at != std::string_view::npos && values.size() < max_values;
-       at = json.find(quoted_name, at)) {
-    at = json.find_first_not_of(": \t\r\n", at + quoted_name.size());
-    if (at == std::string_view::npos) break;
-    if (json[at] == '"') ++at;
-    const std::string_view value = json.substr(at, json.find_first_of("\",} \r\n", at) - at);
-    if (std::find(values.begin(), values.end(), value) == values.end()) values.push_back(value);
+// The members of a JSON text at any depth. A chunk may be only the start of a text, so the members
+// are collected while it is parsed, and an error merely ends the collection.
+class json_members {
+ public:
+  explicit json_members(std::string_view text) {
+    using event = nlohmann::json::parse_event_t;
+    std::vector<std::string>* member = nullptr;
+    const auto collect = [&](int /*depth*/, event what, const nlohmann::json& found) {
+      if (what == event::value && member != nullptr && member->size() < max_values) {
+        std::string value = found.is_string() ? found.get<std::string>() : found.dump();
+        if (!std::ranges::contains(*member, value)) member->push_back(std::move(value));
+      }
+      member = what == event::key ? &values_[found.get<std::string>()] : nullptr;
+      return what == event::key || what == event::object_start || what == event::array_start;
+    };
+    std::ignore = nlohmann::json::parse(text, collect, false);
   }
-  return values;
-}
 
-bool json_has(std::string_view json, std::string_view name, std::string_view value) {
-  const auto values = json_members(json, name);
-  return !values.empty() && values.front() == value;
-}
+  bool has(const std::string& name) const { return values_.contains(name); }
+  // The distinct scalar values of this name, as text.
+  std::vector<std::string> all(const std::string& name) const { return found_in(values_, name); }
+  // A missing value is 0, as in proto3.
+  std::string first(const std::string& name) const {
+    return all(name).empty() ? "0" : all(name).front();
+  }
+  std::int64_t integer(const std::string& name) const {
+    return whole_number<std::int64_t>(first(name)).value_or(0);
+  }
 
-// A missing integer is 0, as in proto3.
-std::int64_t json_integer(std::string_view json, std::string_view name) {
-  const auto values = json_members(json, name);
-  return values.empty() ? 0 : whole_number<std::int64_t>(values.front()).value_or(0);
-}
+ private:
+  static constexpr std::size_t max_values = 12;
+  std::map<std::string, std::vector<std::string>> values_;
+};
 
-std::string with_gateway_keys(std::string text, std::string_view json) {
-  for (const std::string_view key : json_members(json, "key")) append_item(text, from_base64(key));
+std::string with_gateway_keys(std::string text, const json_members& body,
+                              const std::string& name = "key") {
+  for (const std::string& key : body.all(name)) append_item(text, from_base64(key));
   return text;
 }
 
-std::string gateway_request_text(const std::string& method, std::string_view json) {
-  std::string text = with_gateway_keys(method, json);
-  if (method != "Lock/Lock") return text;
-  for (const std::string_view name : json_members(json, "name")) {
-    append_item(text, from_base64(name));
-  }
-  return text;
+std::string gateway_request_text(const std::string& method, const json_members& body) {
+  return with_gateway_keys(method, body, method == "Lock/Lock" ? "name" : "key");
 }
 
-std::string gateway_reply_text(std::string_view method, std::string_view json) {
+std::string gateway_reply_text(std::string_view method, const json_members& body) {
   std::string text = "OK";
-  if (method == "KV/Txn") text = json_has(json, "succeeded", "true") ? "succeeded" : "failed";
-  if (method == keepalive_name) text = json_integer(json, "TTL") > 0 ? "renewed" : "expired";
-  if (method == "Watch/Watch" && json_has(json, "created", "true")) text = "created";
-  if (method == "KV/Range" || method == "KV/DeleteRange") {
-    const std::string member = method == "KV/Range" ? "count" : "deleted";
-    const auto values = json_members(json, member);
-    text = member + ' ' + printable(values.empty() ? "0" : values.front());
-  }
-  return with_gateway_keys(std::move(text), json);
+  if (method == "KV/Txn") text = body.first("succeeded") == "true" ? "succeeded" : "failed";
+  if (method == keepalive_name) text = body.integer("TTL") > 0 ? "renewed" : "expired";
+  if (method == "Watch/Watch" && body.first("created") == "true") text = "created";
+  if (method == "KV/Range") text = "count " + printable(body.first("count"));
+  if (method == "KV/DeleteRange") text = "deleted " + printable(body.first("deleted"));
+  return with_gateway_keys(std::move(text), body);
 }
 
-raft_use gateway_raft_use(std::string_view method, std::string_view json) {
-  constexpr auto writes = std::to_array<std::string_view>(
-      {"request_put", "requestPut", "request_delete_range", "requestDeleteRange"});
-  const auto is_present = [json](std::string_view name) {
-    return !json_members(json, name).empty();
-  };
-  return raft_use_of(method, std::ranges::any_of(writes, is_present),
-                     json_has(json, "serializable", "true"));
+raft_use gateway_raft_use(std::string_view method, const json_members& body) {
+  const bool writes = body.has("request_put") || body.has("requestPut") ||
+                      body.has("request_delete_range") || body.has("requestDeleteRange");
+  return raft_use_of(method, writes, body.first("serializable") == "true");
 }
 
 std::string gateway_error(const etcd_transient_error& error, bool closes) {
@@ -137,7 +136,8 @@ class gateway_parser final : public parser {
     if (!unreported_.empty() && (!is_head || part.is_last)) {
       const std::string method = std::exchange(unreported_, {});
       const std::string name = method.starts_with(v2_keys) ? std::string{v2_keys} : method;
-      const auto exchange = mark_request(message, name, gateway_request_text(method, part.content));
+      const json_members body(part.content);
+      const auto exchange = mark_request(message, name, gateway_request_text(method, body));
       if (pending_.empty()) return result;
       pending_.back().exchange = exchange;
       if (part.content.starts_with('{')) {
@@ -165,17 +165,18 @@ class gateway_parser final : public parser {
       }
     }
     if (first.injected) return replace_response(input, result, part, message);
+    const json_members body(part.content);
     if (first.exchange != 0 && (!is_head || part.is_last)) {
       const bool has_result = status_ == 200 && !part.content.empty();
       if (has_result && first.method == "Lease/LeaseGrant") {
-        mark_session(message, json_integer(part.content, "TTL"), std::chrono::seconds{1});
+        mark_session(message, body.integer("TTL"), std::chrono::seconds{1});
       }
-      mark_reply(message, first.exchange,
-                 has_result ? gateway_reply_text(first.method, part.content)
-                            : "HTTP " + std::to_string(status_));
-    } else if (first.method == "Watch/Watch" && !json_members(part.content, "events").empty()) {
-      const bool is_delete = json_has(part.content, "type", "DELETE");
-      mark_push(message, with_gateway_keys(is_delete ? "DELETE" : "PUT", part.content));
+      mark_reply(
+          message, first.exchange,
+          has_result ? gateway_reply_text(first.method, body) : "HTTP " + std::to_string(status_));
+    } else if (first.method == "Watch/Watch" && body.has("events")) {
+      const bool is_delete = body.first("type") == "DELETE";
+      mark_push(message, with_gateway_keys(is_delete ? "DELETE" : "PUT", body));
     }
     if (part.is_last) pending_.pop_front();
     return result;
@@ -194,7 +195,8 @@ class gateway_parser final : public parser {
       return std::nullopt;
     }
     if (method == keepalive_name) return std::nullopt;
-    if (gateway_raft_use(method, request.bytes) < etcd_errors.at(error).needs) return std::nullopt;
+    const json_members body(request.bytes.substr(*sent->json_offset));
+    if (gateway_raft_use(method, body) < etcd_errors.at(error).needs) return std::nullopt;
     std::string bytes = request.bytes;
     bytes.at(*sent->json_offset) = '!';
     sent->injected = &etcd_errors.at(error);

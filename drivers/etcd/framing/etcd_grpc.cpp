@@ -219,18 +219,19 @@ class grpc_parser final : public parser {
     std::size_t done = 0;
     for (byte_reader in{partial}; in.rest().size() >= grpc_prefix_size;) {
       const bool is_compressed = in.byte() != 0;
-      const std::string_view body = in.take(in.big_endian(4));
+      const std::string_view bytes = in.take(in.big_endian(4));
       if (!in.ok()) break;
-      done += grpc_prefix_size + body.size();
+      done += grpc_prefix_size + bytes.size();
+      const protobuf_fields body(is_compressed ? "" : bytes);
       if (from == client) {
-        handle_request(stream, is_compressed ? "" : body, message);
+        handle_request(stream, body, message);
       } else if (is_compressed) {
         reply_to_oldest(stream, "(compressed)", message);
       } else if (stream.method == "Watch/Watch") {
         handle_watch_response(stream, body, message);
       } else if (!stream.waiting.empty()) {
         if (stream.method == "Lease/LeaseGrant") {
-          const auto ttl = static_cast<std::int64_t>(protobuf_integer(body, 3));
+          const auto ttl = static_cast<std::int64_t>(body.integer(3));
           mark_session(message, ttl, std::chrono::seconds{1});
         }
         reply_to_oldest(stream, etcd_reply_text(stream.method, body), message);
@@ -243,10 +244,10 @@ class grpc_parser final : public parser {
   }
 
   // If a frame completes several requests, they count as one, with the first one's reply.
-  void handle_request(grpc_stream& stream, std::string_view body, wire_message& message) {
+  void handle_request(grpc_stream& stream, const protobuf_fields& body, wire_message& message) {
     const bool is_watch = stream.method == "Watch/Watch";
-    if (is_watch && protobuf_bytes(body, 3)) return;  // a progress request
-    const bool is_serializable = protobuf_integer(body, 7) != 0;
+    if (is_watch && body.has_bytes(3)) return;  // a progress request
+    const bool is_serializable = body.integer(7) != 0;
     stream.raft = raft_use_of(stream.method, etcd_txn_writes(body), is_serializable);
     std::string text = etcd_request_text(stream.method, body);
     std::uint64_t exchange = 0;
@@ -255,21 +256,22 @@ class grpc_parser final : public parser {
     } else {
       exchange = mark_request(message, stream.method, std::move(text));
     }
-    const auto cancellation = is_watch ? protobuf_bytes(body, 2) : std::nullopt;
-    if (!cancellation) {
+    if (is_watch && body.has_bytes(2)) {
+      const std::uint64_t canceled_id = protobuf_fields(body.bytes(2)).integer(1);
+      if (stream.cancellations.emplace(canceled_id, exchange).second) ++waiting_;
+    } else {
       stream.waiting.push_back(exchange);
-      ++waiting_;
-    } else if (stream.cancellations.emplace(protobuf_integer(*cancellation, 1), exchange).second) {
       ++waiting_;
     }
   }
 
-  void handle_watch_response(grpc_stream& stream, std::string_view body, wire_message& message) {
-    const bool created = protobuf_integer(body, 3) != 0;
-    const bool canceled = protobuf_integer(body, 4) != 0;
+  void handle_watch_response(grpc_stream& stream, const protobuf_fields& body,
+                             wire_message& message) {
+    const bool created = body.integer(3) != 0;
+    const bool canceled = body.integer(4) != 0;
     if (created) return reply_to_oldest(stream, canceled ? "canceled" : "created", message);
     if (canceled) {
-      if (auto node = stream.cancellations.extract(protobuf_integer(body, 2))) {
+      if (auto node = stream.cancellations.extract(body.integer(2))) {
         --waiting_;
         return reply_once(node.mapped(), "canceled", message);
       }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "drivers/etcd/connection/paths.hpp"
+#include "drivers/etcd/connection/required_call.hpp"
 #include "drivers/etcd/inspection/metrics_page.hpp"
 
 namespace lockmark::etcd {
@@ -111,11 +111,11 @@ task<void> member_monitor::probe(source& s, time_point deadline) {
   const bool page_only = s.listed_id != 0 || (s.page_works && !s.status_works);
   bool connected = false;
   if (!page_only && !closing_) connected = co_await connect(s, deadline);
+  const auto ask = [&](std::string_view path) {
+    return optional_call(*s.to, path, "", optional_deadline(loop_.now(), deadline));
+  };
   std::optional<member_status> status;
-  if (connected) {
-    const std::string reply = co_await optional_call(s, status_path, deadline);
-    status = read_status(reply);
-  }
+  if (connected) status = read_status(co_await ask(status_path));
   if (status) {
     s.status_works = true;
     if (status->quota != 0) s.quota_id = status->member;
@@ -124,7 +124,7 @@ task<void> member_monitor::probe(source& s, time_point deadline) {
   const bool needs_page = !s.probed || !status || s.report.status.quota == 0;
   if (needs_page && (connected || page_only) && !closing_) co_await read_metrics(s, deadline);
   if (connected && s.listings_left > 0 && depth_ != depth::endpoints) {
-    const std::string reply = co_await optional_call(s, members_path, deadline);
+    const std::string reply = co_await ask(members_path);
     s.listings_left = reply.empty() ? s.listings_left - 1 : 0;
     if (const auto members = read_members(reply)) {
       s.report.is_grpc_proxy = !reply.empty() && members->empty();
@@ -132,8 +132,7 @@ task<void> member_monitor::probe(source& s, time_point deadline) {
     }
   }
   if (connected && !s.probed && depth_ == depth::cluster_and_alarms) {
-    const std::string reply = co_await optional_call(s, alarm_path, deadline);
-    s.report.raised = read_alarms(reply).value_or(alarms{});
+    s.report.raised = read_alarms(co_await ask(alarm_path)).value_or(alarms{});
   }
   s.probed = true;
   s.busy = false;
@@ -153,17 +152,6 @@ task<bool> member_monitor::connect(source& s, time_point deadline) {
   s.report.issues_jwts = s.to->has_jwt();
   s.report.max_streams = s.to->max_streams().value_or(s.report.max_streams);
   co_return true;
-}
-
-// Returns the reply to an empty request, or an empty string if the call fails in any way.
-task<std::string> member_monitor::optional_call(source& s, std::string_view path,
-                                                time_point deadline) {
-  try {
-    const answer said = co_await s.to->call(path, "", optional_deadline(loop_.now(), deadline));
-    co_return said.body;
-  } catch (const no_server&) {
-    co_return "";
-  }
 }
 
 task<void> member_monitor::read_metrics(source& s, time_point deadline) {

@@ -60,7 +60,6 @@ class member_monitor {
   task<void> probe_all(time_point deadline, duration patience, bool first);
   task<void> probe(source& s, time_point deadline);
   task<bool> connect(source& s, time_point deadline);
-  task<std::string> optional_call(source& s, std::string_view path, time_point deadline);
   task<void> read_metrics(source& s, time_point deadline);
 
   loop& loop_;

@@ -8,12 +8,12 @@
 #include <charconv>
 #include <chrono>
 #include <limits>
+#include <sstream>
 #include <utility>
 #include <vector>
 
 #include "harness/api/server_work.hpp"
 #include "harness/base/durability.hpp"
-#include "harness/base/whole_number.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -46,11 +46,6 @@ std::string_view label_in(std::string_view labels, std::string_view name) {
   if (at == labels.npos) return {};
   const std::string_view value = labels.substr(at + before.size());
   return value.substr(0, std::min(value.find('"'), value.size()));
-}
-
-std::optional<int> whole_in(std::string_view text) {
-  const auto value = whole_number<int>(text);
-  return value >= 0 ? value : std::nullopt;
 }
 
 std::uint64_t whole_gauge(std::string_view page, const std::string& name, double factor = 1) {
@@ -246,22 +241,10 @@ std::string_view labelled_in(std::string_view page, std::string_view name, std::
 }
 
 std::optional<std::int64_t> seconds_in(std::string_view date) {
-  constexpr std::array<std::string_view, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                                    "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  // "Wed, 25 Nov 2026 02:25:01 GMT"
-  if (date.size() != 29) return std::nullopt;
-  const auto month = std::ranges::find(months, date.substr(8, 3));
-  const auto day = whole_in(date.substr(5, 2)), year = whole_in(date.substr(12, 4));
-  const auto hour = whole_in(date.substr(17, 2)), minute = whole_in(date.substr(20, 2));
-  const auto second = whole_in(date.substr(23, 2));
-  if (month == months.end() || !day || !year || !hour || !minute || !second) return std::nullopt;
-  const std::chrono::year_month_day when{
-      std::chrono::year{*year},
-      std::chrono::month{static_cast<unsigned>(month - months.begin()) + 1},
-      std::chrono::day{static_cast<unsigned>(*day)}};
-  if (!when.ok()) return std::nullopt;
-  const auto days = std::chrono::sys_days{when}.time_since_epoch().count();
-  return std::int64_t{days} * 86'400 + *hour * 3600 + *minute * 60 + *second;
+  std::istringstream text{std::string(date)};
+  std::chrono::sys_seconds when;
+  if (!(text >> std::chrono::parse("%a, %d %b %Y %T GMT", when))) return std::nullopt;
+  return when.time_since_epoch().count();
 }
 
 }  // namespace lockmark::etcd

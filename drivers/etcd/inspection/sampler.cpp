@@ -4,22 +4,11 @@
 
 #include <utility>
 
-#include "drivers/etcd/connection/paths.hpp"
+#include "drivers/etcd/connection/required_call.hpp"
 #include "drivers/etcd/inspection/member_monitor.hpp"
 
 namespace lockmark::etcd {
 namespace {
-
-// The reply, or an empty string if the call fails in any way.
-task<std::string> reply_if_allowed(channel& to, std::string_view path, std::string request,
-                                   time_point deadline) {
-  try {
-    const answer said = co_await to.call(path, std::move(request), deadline);
-    co_return said.body;
-  } catch (const no_server&) {
-    co_return "";
-  }
-}
 
 void note_status(const member_status& status, server_sample& sample) {
   const auto name_of = [](std::uint64_t member) { return fmt::format("member {:x}", member); };
@@ -63,10 +52,10 @@ task<server_sample> sampler::sample(sample_request request) {
     co_return result;
   }
   const time_point halfway = optional_deadline(loop_.now(), request.deadline);
-  std::string reply = co_await reply_if_allowed(*s.to, status_path, "", halfway);
+  std::string reply = co_await optional_call(*s.to, status_path, "", halfway);
   if (const auto status = read_status(reply)) note_status(*status, result);
   if (request.in_survey && result.is_writable()) {
-    reply = co_await reply_if_allowed(*s.to, range_path, get_request(marker_), request.deadline);
+    reply = co_await optional_call(*s.to, range_path, get_request(marker_), request.deadline);
     if (const auto marker = read_found(reply)) {
       result.sees_marker = !marker->key.empty();
     } else {

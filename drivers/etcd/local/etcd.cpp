@@ -9,43 +9,14 @@
 #include <charconv>
 
 #include "deploy/local/ask.hpp"
+#include "deploy/local/certificates.hpp"
 #include "deploy/local/settings.hpp"
 #include "deploy/local/state_counts.hpp"
 #include "drivers/etcd/backend.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::local {
-
-server_spec etcd_server(site& where, std::string name) {
-  server_spec server;
-  server.name = std::move(name);
-  server.port = where.ports.take(server.name);
-  server.ready = etcd_probe();
-  server.argv = {where.program("etcd", "etcd-server")};
-  return server;
-}
-
 namespace {
-
-// The settings of all members, which know each other by them from the start.
-void configure(std::vector<server_spec>& servers, site& where) {
-  std::vector<int> peer_ports;
-  std::vector<std::string> members;
-  for (const server_spec& server : servers) {
-    peer_ports.push_back(where.ports.take(server.name));
-    members.push_back(fmt::format("{}=http://127.0.0.1:{}", server.name, peer_ports.back()));
-  }
-  for (std::size_t i = 0; i < servers.size(); ++i) {
-    add_words(servers[i].argv, "etcd",
-              {{"name", servers[i].name},
-               {"folder", where.folder(servers[i].name).string()},
-               {"scheme", "http"},
-               {"port", servers[i].port},
-               {"peer_port", peer_ports[i]},
-               {"members", joined(members, std::identity{}, ",")},
-               {"token", peer_ports[0]}});
-  }
-}
 
 // A whole answer by HTTP/1, with a length; ready if it is a success.
 verdict judge_http(std::string_view answer) {
@@ -61,28 +32,18 @@ verdict judge_http(std::string_view answer) {
                                                                          : verdict::not_yet;
 }
 
-// In JSON, whose numbers of 64 bits are strings: of {"leader":"123"} the digits; empty: none.
-std::string number_at(const std::string& json, std::string_view name) {
-  const std::string before = fmt::format("\"{}\":\"", name);
-  const auto at = json.find(before);
-  if (at == json.npos) return {};
-  const auto begin = at + before.size();
-  return json.substr(begin, json.find('"', begin) - begin);
+nlohmann::json json_body_of(std::string_view reply) {
+  const auto body = std::min(reply.find("\r\n\r\n"), reply.size());
+  return nlohmann::json::parse(reply.substr(body), nullptr, false);
 }
 
 std::optional<bool> etcd_leads(const cluster_info&, const server_info& server) {
   const probe status{
       "POST /v3/maintenance/status HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}",
       judge_http};
-  const std::string said = answer_of(status, server.port, patience);
-  const std::string leader = number_at(said, "leader");
-  if (leader.empty()) return std::nullopt;
-  return leader == number_at(said, "member_id");
-}
-
-nlohmann::json json_body_of(std::string_view reply) {
-  const auto body = std::min(reply.find("\r\n\r\n"), reply.size());
-  return nlohmann::json::parse(reply.substr(body), nullptr, false);
+  const nlohmann::json said = json_body_of(answer_of(status, server.port, patience));
+  if (!said.contains("leader") || !said.contains("header")) return std::nullopt;
+  return said.at("leader") == said.at("header").value("member_id", "");
 }
 
 // HTTP/1.0 keeps the replies from being chunked.
@@ -103,32 +64,73 @@ void count_etcd(server_counter& counter) {
   counter.sums["leases"] += list.contains("leases") ? list.at("leases").size() : 0;
 }
 
-}  // namespace
-
-plan single_etcd(site& where) {
-  plan result;
-  result.servers.push_back(etcd_server(where, "etcd"));
-  configure(result.servers, where);
-  result.target = fmt::format("etcd://{}", addresses_of(result.servers));
-  return result;
+// The settings of all members, which know each other by them from the start.
+void configure(std::vector<server_spec>& servers, site& where, std::string_view scheme) {
+  std::vector<int> peer_ports;
+  std::vector<std::string> members;
+  for (const server_spec& server : servers) {
+    peer_ports.push_back(where.ports.take(server.name));
+    members.push_back(fmt::format("{}=http://127.0.0.1:{}", server.name, peer_ports.back()));
+  }
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    add_words(servers[i].argv, "etcd",
+              {{"name", servers[i].name},
+               {"folder", where.folder(servers[i].name).string()},
+               {"scheme", scheme},
+               {"port", servers[i].port},
+               {"peer_port", peer_ports[i]},
+               {"members", joined(members, std::identity{}, ",")},
+               {"token", peer_ports[0]}});
+  }
 }
 
-plan etcd_cluster(site& where, int size) {
+// A single member has no number in its name.
+plan etcd_cluster(site& where, int size, std::string_view scheme = "http") {
   plan result;
   for (int number = 1; number <= size; ++number) {
-    result.servers.push_back(etcd_server(where, fmt::format("etcd-{}", number)));
+    server_spec& server = result.servers.emplace_back();
+    server.name = size == 1 ? "etcd" : fmt::format("etcd-{}", number);
+    server.port = where.ports.take(server.name);
+    server.ready = etcd_probe();
+    server.argv = {where.program("etcd", "etcd-server")};
   }
-  configure(result.servers, where);
+  configure(result.servers, where, scheme);
   result.target = fmt::format("etcd://{}", addresses_of(result.servers));
   return result;
 }
+
+// A fresh authority and a server certificate. Only the user `lockmark` may log in, may use keys
+// that begin with "lockmark/", and has a password that is on no command line.
+plan etcd_tls(site& where) {
+  plan result = etcd_cluster(where, 1, "https");
+  server_spec& server = result.servers.front();
+  const std::filesystem::path folder = where.folder(server.name);
+  server.prepare = {authority_certificate(where, folder), server_certificate(where, folder)};
+  add_words(server.argv, "etcd_tls", {{"folder", folder.string()}});
+  server.ready.tls_folder = folder;
+  const std::string password = random_password();
+  const std::filesystem::path users = folder / "users.sh";
+  server.files.push_back(
+      {users, filled("etcd_users", {{"etcdctl", where.program("etcdctl", "etcd-client")},
+                                    {"folder", folder.string()},
+                                    {"port", server.port},
+                                    {"password", password}})});
+  result.after_start.push_back(
+      {"create the etcd users", {where.program("sh", "dash"), users.string()}});
+  result.target = fmt::format("etcd://lockmark:{}@127.0.0.1:{}?tls=yes&ca={}/ca.pem", password,
+                              server.port, folder.string());
+  return result;
+}
+
+}  // namespace
 
 probe etcd_probe() {
   return {"GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", judge_http};
 }
 
 server_kind etcd_servers() {
-  return {.topologies = {{"etcd", "one etcd server", single_etcd},
+  return {.topologies = {{"etcd", "one etcd server",
+                          [](site& where) { return etcd_cluster(where, 1); }},
                          {"etcd-3", "a three-node etcd cluster",
                           [](site& where) { return etcd_cluster(where, 3); }},
                          {"etcd-5", "a five-node etcd cluster",

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "drivers/etcd/connection/leases.hpp"
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/connection/required_call.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/inspection/keyspace.hpp"

@@ -15,7 +15,6 @@
 
 #include <algorithm>
 
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/locks/driver.hpp"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "drivers/etcd/connection/paths.hpp"
 #include "harness/base/async/lanes.hpp"
 
 namespace lockmark::etcd {

@@ -12,7 +12,6 @@
 // the next one is as safe, and served at once: watch_from=next.
 #include <fmt/format.h>
 
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/locks/driver.hpp"
 

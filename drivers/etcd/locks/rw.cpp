@@ -6,7 +6,6 @@
 // here, because a client has one key of each name.
 #include <fmt/format.h>
 
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/locks/driver.hpp"
 

@@ -11,7 +11,6 @@
 
 #include "drivers/etcd/connection/channel.hpp"
 #include "drivers/etcd/connection/messages.hpp"
-#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
 #include "harness/base/async/scope.hpp"
 

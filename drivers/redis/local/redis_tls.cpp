@@ -2,6 +2,7 @@
 // `lockmark` may log in, with a password that is on no command line.
 #include <fmt/format.h>
 
+#include "deploy/local/ask.hpp"
 #include "deploy/local/certificates.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/redis/local/redis.hpp"
@@ -21,7 +22,7 @@ plan redis_tls(site& where) {
       fmt::format("user default off\nuser lockmark on >{} ~* &* +@all\n", password);
   give_configuration(server, where, users);
   add_words(server.argv, "redis_tls", {{"port", server.port}, {"folder", folder.string()}});
-  server.ready = tls_probe();
+  server.ready = {"PING\r\n", judge_line, folder.string()};  // the reply asks for a login
   plan result;
   result.target = fmt::format("rediss://lockmark:{}@127.0.0.1:{}?ca={}/ca.pem", password,
                               server.port, folder.string());

@@ -147,7 +147,6 @@ task<bool> handle::changed_by(time_point deadline) {
 }
 
 task<bool> handle::connected_by(time_point deadline) {
-  // Not `if (!co_await ...) break`: g++ 12.2 then resumes at the wrong address.
   bool in_time = true;
   while (in_time && !connected() && !over()) in_time = co_await changed_by(deadline);
   co_return connected();

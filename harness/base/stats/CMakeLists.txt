@@ -1,7 +1,7 @@
 lockmark_library(lm_stats OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp fairness.cpp confidence.cpp bootstrap.cpp
     stationarity.cpp littles_law.cpp median.cpp censored.cpp
-  USES fmt::fmt ZLIB::ZLIB)
+  USES fmt::fmt ZLIB::ZLIB OpenSSL::Crypto)
 lockmark_test(stats_test
   SOURCES histogram_test.cpp hdr_encoding_test.cpp hlog_test.cpp random_test.cpp fairness_test.cpp
     confidence_test.cpp stationarity_test.cpp littles_law_test.cpp median_test.cpp

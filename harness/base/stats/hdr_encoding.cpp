@@ -180,7 +180,9 @@ std::string from_strict_base64(std::string_view text) {
         "the Base64 text is truncated: its length of {} is not a multiple of 4", text.size()));
   }
   for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
-  if (const std::size_t at = text.find_first_not_of(base64_digits); at != std::string_view::npos) {
+  constexpr std::string_view digits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  if (const std::size_t at = text.find_first_not_of(digits); at != std::string_view::npos) {
     throw encoding_error(fmt::format("invalid Base64 character at offset {}", at));
   }
   return from_base64(text);

@@ -31,6 +31,8 @@ TEST(base64, is_that_of_the_rfc) {
   for (const char* text : {"", "f", "fo", "foo", "\xff\xfe\x80"}) {
     EXPECT_EQ(from_strict_base64(to_base64(text)), text);
   }
+  EXPECT_EQ(from_base64("-_8"), "\xfb\xff");
+  EXPECT_EQ(from_base64("Z!=="), "");
   EXPECT_THROW(from_strict_base64("Zg="), encoding_error);
   EXPECT_THROW(from_strict_base64("Z!=="), encoding_error);
   EXPECT_THROW(from_strict_base64("Z==="), encoding_error);

@@ -6,7 +6,6 @@ foreach(library IN ITEMS grpc++ grpc gpr protobuf absl_synchronization)
   find_library(LOCKMARK_LIB_${library} ${library} REQUIRED)
   list(APPEND grpc ${LOCKMARK_LIB_${library}})
 endforeach()
-find_package(OpenSSL REQUIRED)
 find_program(PROTOC protoc REQUIRED)
 find_program(GRPC_PLUGIN grpc_cpp_plugin REQUIRED)
 
@@ -26,17 +25,17 @@ target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
 lockmark_library(lm_agent_files OPTIMIZE Og
-  SOURCES file_store.cpp run_inputs.cpp
+  SOURCES run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
 lockmark_library(lm_agents OPTIMIZE O2
   SOURCES wire/event_codec.cpp far_member.cpp host_clock.cpp local_check.cpp
   COLD_SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
-    assignment_writer.cpp coordinator.cpp coordinator_line.cpp credential_copies.cpp
+    assignment_writer.cpp coordinator.cpp coordinator_line.cpp file_store.cpp
     wire/findings_codec.cpp invitation.cpp join_probe.cpp locality.cpp merge_parts.cpp part.cpp
-    refusals.cpp relay.cpp
-  USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::SSL)
+    relay.cpp
+  USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base lm_tls fmt::fmt)
 lockmark_test(agents_unit_test
   SOURCES wire/event_codec_test.cpp fleet_test.cpp host_clock_test.cpp invitation_test.cpp
     merging_test.cpp overlaps_test.cpp relay_test.cpp sent_files_test.cpp wire/wire_test.cpp

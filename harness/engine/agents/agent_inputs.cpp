@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 #include <grpcpp/grpcpp.h>
 
+#include <condition_variable>
+#include <mutex>
 #include <stdexcept>
 
 #include "agents.grpc.pb.h"
+#include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/engine/agents/wire/wire.hpp"
 #include "harness/engine/participants/assignment.hpp"
@@ -16,16 +19,10 @@ namespace lockmark::agents {
 namespace {
 
 constexpr duration download_within = std::chrono::minutes{30};
-
-file_listing listing_of(const wire::Attachment& attachment) {
-  file_listing listing{
-      .version = attachment.version(), .files = {}, .is_secret = attachment.is_secret()};
-  for (const wire::Attachment::File& file : attachment.files()) {
-    listing.files.push_back(
-        {.name = file.name(), .size = file.size(), .executable = file.executable()});
-  }
-  return listing;
-}
+// The coordinator may have to run the password command.
+constexpr duration credential_download_limit = std::chrono::seconds{10};
+// Well within the time for which a refused login waits for a new password.
+constexpr auto credential_refresh_interval = std::chrono::milliseconds{250};
 
 bool is_command_target(const std::string& target) {
   const config::scheme* const scheme = config::find_scheme(target.substr(0, target.find(':')));
@@ -53,16 +50,10 @@ std::string through_relay(const std::string& url, faults::detours ways) {
 
 agent_inputs::agent_inputs(const coordinator_line& line, file_store& store,
                            wire::Assignment assignment)
-    : line_(line), store_(store), assignment_(std::move(assignment)), thread_([this] { work(); }) {}
-
-agent_inputs::~agent_inputs() {
-  {
-    const std::scoped_lock guard(mutex_);
-    cancelled_ = true;
-    if (call_) call_->TryCancel();
-  }
-  thread_.join();
-}
+    : line_(line),
+      store_(store),
+      assignment_(std::move(assignment)),
+      thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
 const local_inputs* agent_inputs::result() const {
   if (!done_) return nullptr;
@@ -75,12 +66,12 @@ std::string agent_inputs::trouble() const {
   return relay_ ? relay_->trouble() : std::string();
 }
 
-void agent_inputs::work() {
+void agent_inputs::work(const std::stop_token& stop) {
   try {
-    download_files();
+    download_files(stop);
     if (assignment_.relayed_size() > 0) {
       open_listeners();
-      run_relay();
+      run_relay(stop);
     }
   } catch (const std::exception&) {
     if (!done_) failure_ = std::current_exception();
@@ -89,20 +80,7 @@ void agent_inputs::work() {
   done_ = true;
 }
 
-const std::shared_ptr<grpc::Channel>& agent_inputs::channel() {
-  if (!channel_) channel_ = line_.dial();
-  return channel_;
-}
-
-std::shared_ptr<grpc::ClientContext> agent_inputs::new_call() {
-  const std::scoped_lock guard(mutex_);
-  if (cancelled_) throw std::runtime_error("the run has ended");
-  call_ = std::make_shared<grpc::ClientContext>();
-  line_.authorize(*call_);
-  return call_;
-}
-
-void agent_inputs::download_files() {
+void agent_inputs::download_files(const std::stop_token& stop) {
   std::vector<std::string> paths;
   for (const wire::Attachment& attachment : assignment_.attachments()) {
     const auto index = static_cast<std::uint32_t>(paths.size());
@@ -111,22 +89,23 @@ void agent_inputs::download_files() {
       continue;
     }
     if (attachment.is_credential()) {
-      if (!credentials_) credentials_.emplace(line_, assignment_.run());
-      paths.push_back(credentials_->add(index));
+      refresh(stop, credentials_.emplace_back(index));
+      paths.push_back(credentials_.back().file.path());
       continue;
     }
-    const file_listing listing = listing_of(attachment);
-    file_store& store = attachment.is_adapter() ? store_.for_adapter(listing) : store_;
-    if (attachment.is_adapter() && !store.has(listing)) inputs_.has_new_adapter = true;
+    file_store& store = attachment.is_adapter() ? store_.for_adapter(attachment) : store_;
+    if (attachment.is_adapter() && !store.has(attachment)) inputs_.has_new_adapter = true;
     const std::filesystem::path path =
-        store.receive(listing, [&](const file_store::chunk_sink& sink) { download(index, sink); });
+        store.receive(attachment, [&](const auto& sink) { download(stop, index, sink); });
     const auto client = assignment_.options().find("client");
     if (client != assignment_.options().end() && client->second == placeholder(index)) {
       inputs_.adapter_folder = path.parent_path();
     }
     paths.push_back(path);
   }
-  if (credentials_) credentials_->follow();
+  if (!credentials_.empty()) {
+    follower_ = std::jthread([this](const std::stop_token& its) { follow_credentials(its); });
+  }
   for (int i = 0; i < std::min(assignment_.numbers_size(), assignment_.targets_size()); ++i) {
     const std::string& target = assignment_.targets(i);
     inputs_.targets[assignment_.numbers(i)] = localized(target, !is_command_target(target), paths);
@@ -138,24 +117,57 @@ void agent_inputs::download_files() {
   inputs_.trace_spool = with_paths(assignment_.trace_spool(), paths);
 }
 
-void agent_inputs::download(std::uint32_t attachment, const file_store::chunk_sink& sink) {
+void agent_inputs::download(const std::stop_token& stop, std::uint32_t attachment,
+                            const file_store::chunk_sink& sink) {
+  const bool is_credential = assignment_.attachments(static_cast<int>(attachment)).is_credential();
   wire::DownloadRequest request;
   *request.mutable_caller() = line_.caller(assignment_.run());
   request.set_attachment(attachment);
-  const auto call = new_call();
-  call->set_deadline(deadline_after(download_within));
-  const auto stub = wire::Coordinator::NewStub(channel());
-  const auto stream = stub->Download(call.get());
+  grpc::ClientContext call;
+  line_.authorize(call);
+  call.set_deadline(deadline_after(is_credential ? credential_download_limit : download_within));
+  const std::stop_callback cancel(stop, [&call] { call.TryCancel(); });
+  if (!channel_) channel_ = line_.dial();
+  const auto stub = wire::Coordinator::NewStub(channel_);
+  const auto stream = stub->Download(&call);
   stream->WriteLast(request, {});
   try {
     for (wire::Chunk chunk; stream->Read(&chunk);) sink(chunk.file(), chunk.data());
   } catch (...) {
-    call->TryCancel();
+    call.TryCancel();
     throw;
   }
   if (const grpc::Status status = stream->Finish(); !status.ok()) {
-    throw std::runtime_error(
-        fmt::format("could not download files from the coordinator: {}", status.error_message()));
+    throw std::runtime_error(fmt::format("could not download {} from the coordinator: {}",
+                                         is_credential ? "credentials" : "files",
+                                         status.error_message()));
+  }
+}
+
+void agent_inputs::refresh(const std::stop_token& stop, credential_copy& copy) {
+  std::string text;
+  download(stop, copy.attachment, [&text](std::uint32_t /*file*/, std::string_view bytes) {
+    if (text.size() > max_certificate_bytes) {
+      throw std::runtime_error("the coordinator sent credentials that are too large");
+    }
+    text += bytes;
+  });
+  if (text.empty() || text == copy.text) return;
+  copy.file.replace(text);
+  copy.text = std::move(text);
+}
+
+void agent_inputs::follow_credentials(const std::stop_token& stop) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any pause;
+  const auto is_stopped = [&stop] { return stop.stop_requested(); };
+  while (!pause.wait_for(lock, stop, credential_refresh_interval, is_stopped)) {
+    try {
+      for (credential_copy& copy : credentials_) refresh(stop, copy);
+    } catch (const std::runtime_error&) {
+      channel_.reset();  // the copies stay valid until the next attempt
+    }
   }
 }
 
@@ -193,10 +205,12 @@ void agent_inputs::open_listeners() {
 
 // The stream is not reopened if it breaks, because the connections in it would be lost, and with
 // them any lock that is tied to a connection.
-void agent_inputs::run_relay() {
-  const auto call = new_call();
-  const auto stub = wire::Coordinator::NewStub(channel());
-  const auto stream = stub->Relay(call.get());
+void agent_inputs::run_relay(const std::stop_token& stop) {
+  grpc::ClientContext call;
+  line_.authorize(call);
+  const std::stop_callback cancel(stop, [&call] { call.TryCancel(); });
+  const auto stub = wire::Coordinator::NewStub(line_.dial());
+  const auto stream = stub->Relay(&call);
   wire::Frames frames;
   *frames.mutable_caller() = line_.caller(assignment_.run());
   if (!stream->Write(frames) || !stream->Read(&frames)) {
@@ -209,7 +223,7 @@ void agent_inputs::run_relay() {
   while (stream->Read(&frames)) relay_->receive(frames);
   broken_ = true;
   relay_->stop();
-  call->TryCancel();
+  call.TryCancel();
   writer.join();
   stream->Finish();
 }

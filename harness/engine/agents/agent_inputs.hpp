@@ -1,21 +1,21 @@
 // Makes the inputs of one run available on an agent: downloads its files and relays connections to
 // the coordinator's local servers. Both happen on a background thread.
+//
+// Copies of passwords, certificates and keys exist only in memory. They follow the originals on the
+// coordinator, so that participants can log in after a rotation.
 #pragma once
 
 #include <atomic>
 #include <exception>
-#include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
-#include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "agents.pb.h"
 #include "harness/engine/agents/coordinator_line.hpp"
-#include "harness/engine/agents/credential_copies.hpp"
 #include "harness/engine/agents/file_store.hpp"
 #include "harness/engine/agents/relay.hpp"
 #include "harness/measure/recorder.hpp"
@@ -33,14 +33,9 @@ struct local_inputs {
 
 class agent_inputs {
  public:
-  // Nobody else may use `store` until result() is ready or this object is destroyed.
+  // Nobody else may use `store` until result() is ready or this object is destroyed. Destroying it
+  // cancels downloads and closes the relayed connections.
   agent_inputs(const coordinator_line& line, file_store& store, wire::Assignment assignment);
-  // Cancels downloads and closes the relayed connections.
-  ~agent_inputs();
-  agent_inputs(const agent_inputs&) = delete;
-  agent_inputs& operator=(const agent_inputs&) = delete;
-  agent_inputs(agent_inputs&&) = delete;
-  agent_inputs& operator=(agent_inputs&&) = delete;
 
   // Null until everything is ready. Throws if preparing has failed.
   const local_inputs* result() const;
@@ -51,19 +46,26 @@ class agent_inputs {
   void name_servers(run::interval& measured) const;
 
  private:
-  void work();
-  void download_files();
-  void download(std::uint32_t attachment, const file_store::chunk_sink& sink);
+  struct credential_copy {
+    std::uint32_t attachment = 0;
+    memory_file file{""};
+    std::string text{};
+  };
+
+  void work(const std::stop_token& stop);
+  void download_files(const std::stop_token& stop);
+  void download(const std::stop_token& stop, std::uint32_t attachment,
+                const file_store::chunk_sink& sink);
+  void refresh(const std::stop_token& stop, credential_copy& copy);
+  void follow_credentials(const std::stop_token& stop);
   void open_listeners();
-  void run_relay();
-  const std::shared_ptr<grpc::Channel>& channel();
-  std::shared_ptr<grpc::ClientContext> new_call();
+  void run_relay(const std::stop_token& stop);
 
   const coordinator_line& line_;
   file_store& store_;
   const wire::Assignment assignment_;
-  std::shared_ptr<grpc::Channel> channel_;
-  std::optional<credential_copies> credentials_;
+  std::shared_ptr<grpc::Channel> channel_;  // for downloads; follower_ takes it over
+  std::vector<credential_copy> credentials_;
   std::unique_ptr<relay> relay_;
   std::map<std::string, std::string> servers_;  // by the address of their listener
   local_inputs inputs_;
@@ -71,10 +73,8 @@ class agent_inputs {
   std::atomic<bool> done_{false};  // publishes the four members above
   std::atomic<bool> broken_{false};
 
-  std::mutex mutex_;
-  std::shared_ptr<grpc::ClientContext> call_;  // the latest one
-  bool cancelled_ = false;
-  std::thread thread_;
+  std::jthread follower_;  // of the credentials
+  std::jthread thread_;
 };
 
 }  // namespace lockmark::agents

@@ -52,7 +52,7 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
   assignment_ = std::move(a);
   shape_ = shape;
   findings_.reset();
-  orders_ = {};
+  orders_.Clear();
   ++orders_version_;
   access_ = std::move(access);
   signals_.clear();
@@ -77,7 +77,7 @@ void agent_link::begin() {
   changed_.notify_all();
 }
 
-void agent_link::order(const orders& o) {
+void agent_link::order(const wire::Orders& o) {
   const std::lock_guard guard(mutex_);
   orders_ = o;
   ++orders_version_;
@@ -129,15 +129,14 @@ std::optional<std::string> agent_link::look(time_point now) {
   if (lost_ || dismissed_) return std::nullopt;
   // An agent that waits for us is not silent.
   const duration silence = has_too_much_unread() ? duration{} : now - heard_at_;
-  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
   if (!connected_ && now - broken_at_ > lost_when_broken_for) {
     lose(fmt::format("agent {} is lost: its connection broke {:.1f} s ago", facts_.name,
-                     seconds(now - broken_at_)));
+                     to_seconds(now - broken_at_)));
     return trouble_;
   }
   if (silence > lost_when_silent_for) {
     lose(fmt::format("agent {} is lost: it has not responded for {:.1f} s", facts_.name,
-                     seconds(silence)));
+                     to_seconds(silence)));
     return trouble_;
   }
   const bool is_silent = silence > silent_after;
@@ -273,20 +272,11 @@ wire::Orders agent_link::orders_for_agent() const {
   const auto theirs = [&](std::int64_t ours_ns) {
     return ours_ns == 0 ? 0 : host_clock_.to_theirs(ours_ns);
   };
-  wire::Orders out;
+  wire::Orders out = orders_;
   out.set_run(assignment_.run());
-  out.set_go_ns(theirs(orders_.go_ns));
-  out.set_window_start_ns(theirs(orders_.window_start_ns));
-  out.set_window_end_ns(theirs(orders_.window_end_ns));
-  out.set_stop(orders_.stop);
-  out.set_hurry(orders_.hurry);
-  out.set_close(orders_.close);
-  out.set_kill(orders_.kill);
-  out.set_paced(orders_.speed >= 0);
-  out.set_speed(std::max(0.0, orders_.speed));
-  out.set_samples(orders_.key_limit != check::no_key_limit);
-  if (out.samples()) out.set_key_limit(orders_.key_limit);
-  out.mutable_hottest_keys()->Add(orders_.hottest_keys.begin(), orders_.hottest_keys.end());
+  out.set_go_ns(theirs(out.go_ns()));
+  out.set_window_start_ns(theirs(out.window_start_ns()));
+  out.set_window_end_ns(theirs(out.window_end_ns()));
   for (const wire::Signal& signal : signals_) *out.add_signals() = signal;
   return out;
 }

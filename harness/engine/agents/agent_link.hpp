@@ -24,20 +24,6 @@
 
 namespace lockmark::agents {
 
-// What holds from now on, in our time; 0: not known yet.
-struct orders {
-  std::int64_t go_ns = 0;
-  std::int64_t window_start_ns = 0;
-  std::int64_t window_end_ns = 0;
-  bool stop = false;
-  bool hurry = false;
-  bool close = false;
-  bool kill = false;
-  double speed = -1;  // as in run::window
-  std::uint64_t key_limit = check::no_key_limit;
-  std::vector<std::uint32_t> hottest_keys{};
-};
-
 // What is known of the agent's host.
 struct host_facts {
   std::string name;
@@ -76,7 +62,8 @@ class agent_link {
   std::vector<far_member*> assign(wire::Assignment a, const run_shape& shape,
                                   run_access access = {});
   void begin();
-  void order(const orders& o);
+  // What holds from now on, in our time.
+  void order(const wire::Orders& o);
   // Sends the signal, and returns the id that it was given.
   std::uint64_t send_signal(wire::Signal signal);
   // Nothing until the agent has replied. Then the time of the signal, or 0 if it was not sent.
@@ -157,7 +144,7 @@ class agent_link {
 
   wire::Assignment assignment_;
   std::uint32_t begun_ = 0;  // the run that the agent may hear of
-  orders orders_;
+  wire::Orders orders_;
   std::uint64_t orders_version_ = 0;
   run_access access_;
   std::uint64_t last_signal_ = 0;

@@ -7,6 +7,7 @@
 #include "harness/analysis/result.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/messages/catalog_validity.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/engine/agents/assignment_writer.hpp"
 #include "harness/engine/participants/deaths.hpp"
 
@@ -71,7 +72,10 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
 // A run that ended early may have left its participants.
 agent_worker_pool::~agent_worker_pool() {
   if (!started_) return;
-  orders_.stop = orders_.hurry = orders_.close = orders_.kill = true;
+  orders_.set_stop(true);
+  orders_.set_hurry(true);
+  orders_.set_close(true);
+  orders_.set_kill(true);
   order();
 }
 
@@ -82,12 +86,16 @@ void agent_worker_pool::start() {
 
 void agent_worker_pool::order() {
   const auto known = [](std::int64_t ns) { return ns == run::window::never ? 0 : ns; };
-  orders_.window_start_ns = known(window_.start_ns.load());
-  orders_.window_end_ns = known(window_.end_ns.load());
-  orders_.speed = window_.speed.load();
-  orders_.key_limit = window_.sample.limit.load();
+  orders_.set_window_start_ns(known(window_.start_ns.load()));
+  orders_.set_window_end_ns(known(window_.end_ns.load()));
+  const double speed = window_.speed.load();
+  orders_.set_paced(speed >= 0);
+  orders_.set_speed(std::max(0.0, speed));
+  const std::uint64_t key_limit = window_.sample.limit.load();
+  orders_.set_samples(key_limit != check::no_key_limit);
+  orders_.set_key_limit(orders_.samples() ? key_limit : 0);
   const auto hottest = window_.sample.listed_keys();
-  orders_.hottest_keys.assign(hottest.begin(), hottest.end());
+  orders_.mutable_hottest_keys()->Assign(hottest.begin(), hottest.end());
   for (agent_link* l : links_) l->order(orders_);
 }
 
@@ -100,27 +108,27 @@ void agent_worker_pool::announce() {
 }
 
 void agent_worker_pool::go(time_point start) {
-  orders_.go_ns = to_ns(start);
+  orders_.set_go_ns(to_ns(start));
   order();
 }
 
 void agent_worker_pool::stop() {
-  orders_.stop = true;
+  orders_.set_stop(true);
   order();
 }
 
 void agent_worker_pool::hurry() {
-  orders_.hurry = true;
+  orders_.set_hurry(true);
   order();
 }
 
 void agent_worker_pool::close() {
-  orders_.close = true;
+  orders_.set_close(true);
   order();
 }
 
 bool agent_worker_pool::kill_the_stuck() {
-  orders_.kill = true;
+  orders_.set_kill(true);
   order();
   return true;
 }
@@ -141,7 +149,7 @@ std::exception_ptr agent_worker_pool::failure() {
     if (!why) why = m.failure();
     return true;
   });
-  if (why || orders_.go_ns != 0) return why;
+  if (why || orders_.go_ns() != 0) return why;
   for (const agent_link* l : links_) {
     if (!l->lost()) continue;
     return std::make_exception_ptr(
@@ -172,10 +180,7 @@ task<bool> agent_worker_pool::join(loop& controller, duration patience) {
     return std::ranges::all_of(links_, [](const agent_link* l) { return l->run_is_over(); });
   };
   while (started_ && !over()) {
-    if (controller.now() - since > patience && !orders_.kill) {
-      orders_.kill = true;
-      order();
-    }
+    if (controller.now() - since > patience && !orders_.kill()) kill_the_stuck();
     co_await controller.sleep_for(look_again_after);
   }
   fetch();
@@ -200,9 +205,7 @@ void agent_worker_pool::save_client_log(agent_link& link) const {
   const std::string lines = link.take_client_log();
   if (lines.empty() || client_log_.empty()) return;
   std::string text;
-  for (std::string_view rest = lines; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+  for (const std::string_view line : split(lines, '\n')) {
     text += fmt::format("[{}] {}\n", link.facts().label(), line);
   }
   try {

@@ -98,7 +98,7 @@ class agent_worker_pool final : public run::separate_pool, public faults::partic
   const teller tell_;
   run_shape shape_;
   run::window window_;
-  orders orders_;
+  wire::Orders orders_;
   bool started_ = false;
   bool holds_back_ = false;
   // By participant. Before start(): those of nobody.

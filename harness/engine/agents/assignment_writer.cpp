@@ -1,5 +1,9 @@
 #include "harness/engine/agents/assignment_writer.hpp"
 
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
@@ -70,24 +74,49 @@ std::pair<wire::Assignment, run_access> assignment_writer::write(
     } else if (inputs_.files[set].credential) {
       attachment.set_is_credential(true);
     } else {
-      attach(set, attachment);
+      if (!listings_.contains(set)) listings_.emplace(set, list_files(inputs_.files[set]));
+      attachment = listings_.at(set);
     }
   }
   return {std::move(a), std::move(access)};
 }
 
-void assignment_writer::attach(std::size_t set, wire::Attachment& to) {
-  if (!listings_.contains(set)) listings_.emplace(set, list_files(inputs_.files[set]));
-  const file_listing& listing = listings_.at(set);
-  to.set_version(listing.version);
-  to.set_is_secret(listing.is_secret);
-  to.set_is_adapter(inputs_.files[set].is_adapter);
-  for (const file_entry& entry : listing.files) {
-    wire::Attachment::File& file = *to.add_files();
-    file.set_name(entry.name);
-    file.set_size(entry.size);
-    file.set_executable(entry.executable);
+wire::Attachment list_files(const file_set& set) {
+  if (set.files.size() > max_files_in_set) {
+    throw usage_error(
+        "--agents: {} needs more than {} files, which is the limit for sending to agents; publish "
+        "its libraries as packages",
+        set.purpose, max_files_in_set);
   }
+  wire::Attachment listing;
+  listing.set_is_secret(set.is_secret);
+  listing.set_is_adapter(set.is_adapter);
+  std::string state;
+  std::uint64_t total = 0;
+  for (const sent_file& file : set.files) {
+    struct stat about{};
+    if (stat(file.source.c_str(), &about) != 0 || !S_ISREG(about.st_mode) ||
+        access(file.source.c_str(), R_OK) != 0) {
+      throw usage_error("--agents: cannot send {}, because {} is not a readable file", set.purpose,
+                        file.source.string());
+    }
+    const auto size = static_cast<std::uint64_t>(about.st_size);
+    total += size;
+    if (total > set.max_bytes) {
+      throw usage_error(
+          "--agents: {} exceeds the limit of {} MiB for sending to agents ({} has {} MiB); make it "
+          "smaller, or run without agents",
+          set.purpose, set.max_bytes >> 20U, file.name, size >> 20U);
+    }
+    wire::Attachment::File& entry = *listing.add_files();
+    entry.set_name(file.name);
+    entry.set_size(size);
+    entry.set_executable((about.st_mode & S_IXUSR) != 0);
+    state += fmt::format("{} {} {} {} {} {} {}\n", file.source.string(), file.name, about.st_dev,
+                         about.st_ino, size, about.st_ctim.tv_sec, about.st_ctim.tv_nsec);
+  }
+  listing.set_version(fmt::format("{:016x}", std::hash<std::string>{}(state)));
+  return listing;
 }
 
 }  // namespace lockmark::agents

@@ -13,6 +13,10 @@
 
 namespace lockmark::agents {
 
+// Throws usage_error if a file cannot be read or the set exceeds a limit. The version changes
+// whenever one of the files does.
+wire::Attachment list_files(const file_set& set);
+
 class assignment_writer {
  public:
   // `inputs` must outlive this.
@@ -25,11 +29,9 @@ class assignment_writer {
                                                 const std::vector<std::uint32_t>& numbers);
 
  private:
-  void attach(std::size_t set, wire::Attachment& to);
-
   const run_inputs& inputs_;
   wire::Assignment common_;
-  std::map<std::size_t, file_listing> listings_;
+  std::map<std::size_t, wire::Attachment> listings_;
 };
 
 }  // namespace lockmark::agents

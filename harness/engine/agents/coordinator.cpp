@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <grpcpp/grpcpp.h>
+#include <openssl/crypto.h>
 
 #include <algorithm>
 #include <fstream>
@@ -16,7 +17,6 @@
 #include "harness/base/url_text.hpp"
 #include "harness/engine/agents/agent_worker_pool.hpp"
 #include "harness/engine/agents/locality.hpp"
-#include "harness/engine/agents/refusals.hpp"
 #include "harness/engine/agents/relay.hpp"
 #include "harness/engine/agents/wire/wire.hpp"
 
@@ -100,13 +100,42 @@ std::string random_session() {
   return fmt::format("{:08x}{:08x}", random(), random());
 }
 
-// No byte earlier than another one tells how much of a guess was right.
-bool same_token(const std::string& a, const std::string& b) {
-  if (a.size() != b.size()) return false;
-  unsigned differs = 0;
-  for (std::size_t i = 0; i < a.size(); ++i) differs |= static_cast<unsigned>(a[i] ^ b[i]);
-  return differs == 0;
-}
+// The callers that were turned away, and why. Thread-safe. Anyone who can reach the port can be
+// refused, so the list has a fixed maximum size.
+class refusals {
+ public:
+  explicit refusals(std::function<void(const std::string&)> tell) : tell_(std::move(tell)) {}
+
+  // Reports the refusal unless it is a repetition. `name` is untrusted and may be empty.
+  void add(std::string name, const std::string& host, const std::string& reason) {
+    name.resize(std::min(name.size(), max_name_bytes));
+    std::ranges::replace_if(name, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+    const std::string caller = name.empty() ? "a caller" : "agent " + name;
+    const std::string sentence = fmt::format("{} at {} was refused: {}", caller, host, reason);
+    const std::scoped_lock guard(mutex_);
+    if (sentences_.size() >= max_refusals || std::ranges::contains(sentences_, sentence)) return;
+    sentences_.push_back(sentence);
+    tell_(sentence);
+  }
+
+  // The latest few, for an error message.
+  std::vector<std::string> summary() const {
+    const std::scoped_lock guard(mutex_);
+    if (sentences_.size() <= max_in_summary) return sentences_;
+    std::vector<std::string> latest(sentences_.end() - max_in_summary, sentences_.end());
+    latest.push_back(fmt::format("{} refusals in all", sentences_.size()));
+    return latest;
+  }
+
+ private:
+  static constexpr std::size_t max_refusals = 1'000;
+  static constexpr std::size_t max_in_summary = 3;
+  static constexpr std::size_t max_name_bytes = 80;
+
+  const std::function<void(const std::string&)> tell_;
+  mutable std::mutex mutex_;
+  std::vector<std::string> sentences_;
+};
 
 }  // namespace
 
@@ -238,8 +267,12 @@ class coordinator::service final : public wire::Coordinator::Service {
     writer.join();
   }
 
+  // Compares in constant time, which does not reveal how much of a guess was right.
   bool has_token(const grpc::ServerContext& call) const {
-    return same_token(metadata_of(call, token_key).value_or(""), setup_.who.guests.token);
+    const std::string given = metadata_of(call, token_key).value_or("");
+    const std::string& token = setup_.who.guests.token;
+    return given.size() == token.size() &&
+           CRYPTO_memcmp(given.data(), token.data(), token.size()) == 0;
   }
 
   std::string token_problem(const grpc::ServerContext& call) const {
@@ -247,8 +280,7 @@ class coordinator::service final : public wire::Coordinator::Service {
     if (metadata_of(call, other_invitation_key)) {
       return "its invitation is from another coordinator or an earlier command";
     }
-    return "it sent no token in its request headers, so it is probably an older lockmark; all "
-           "machines need the same build";
+    return "it sent no token in its request headers";
   }
 
   grpc::Status refuse(const grpc::ServerContext& call, work_stream& stream,
@@ -269,7 +301,7 @@ class coordinator::service final : public wire::Coordinator::Service {
           hello.build(), setup_.build);
     }
     if (!hello.session().empty()) {
-      link = find(&agent_link::session, hello.session());
+      link = find(hello.session());
       return link == nullptr ? "the agent's session belongs to another run" : "";
     }
     const auto has_name = [&](const auto& l) { return l->facts().name == hello.name(); };
@@ -289,15 +321,15 @@ class coordinator::service final : public wire::Coordinator::Service {
     return {};
   }
 
-  agent_link* find(const std::string& (agent_link::*what)() const, const std::string& value) const {
+  agent_link* find(const std::string& session) const {
     for (const auto& l : links_) {
-      if ((l.get()->*what)() == value) return l.get();
+      if (l->session() == session) return l.get();
     }
     return nullptr;
   }
   agent_link* link_of(const std::string& session) const {
     const std::lock_guard guard(mutex_);
-    return find(&agent_link::session, session);
+    return find(session);
   }
 
   const real_clock& clock_;

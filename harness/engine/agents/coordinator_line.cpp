@@ -81,7 +81,6 @@ coordinator_line::coordinator_line(const real_clock& clock, std::string address,
       hello_(std::move(hello)),
       heard_at_(clock.now()) {
   silence_grpc();
-  hello_.set_token(invitation_.token);
   work_ = std::thread([this] { keep_connected(); });
   stamps_ = std::thread([this] { call_stamps(); });
 }
@@ -89,9 +88,7 @@ coordinator_line::coordinator_line(const real_clock& clock, std::string address,
 coordinator_line::~coordinator_line() {
   {
     const std::lock_guard guard(mutex_);
-    closing_ = true;
-    if (work_call_ != nullptr) work_call_->TryCancel();
-    if (stamp_call_ != nullptr) stamp_call_->TryCancel();
+    closing_.request_stop();
     changed_.notify_all();
   }
   work_.join();
@@ -152,16 +149,11 @@ time_point coordinator_line::heard_at() const {
   return heard_at_;
 }
 
-bool coordinator_line::closing() const {
-  const std::lock_guard guard(mutex_);
-  return closing_ || !refusal_.empty();
-}
-
 // False: the line is closing.
 bool coordinator_line::pause(duration d) {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, d, [&] { return closing_ || !refusal_.empty(); });
-  return !closing_ && refusal_.empty();
+  return !changed_.wait_for(lock, d,
+                            [&] { return closing_.stop_requested() || !refusal_.empty(); });
 }
 
 void coordinator_line::keep_connected() {
@@ -176,11 +168,10 @@ void coordinator_line::converse() {
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;
   authorize(context);
+  const std::stop_callback cancel(closing_.get_token(), [&] { context.TryCancel(); });
   wire::FromAgent first;
   {
     const std::lock_guard guard(mutex_);
-    if (closing_) return;
-    work_call_ = &context;
     *first.mutable_hello() = hello_;
   }
   const auto stream = stub->Work(&context);
@@ -206,8 +197,6 @@ void coordinator_line::converse() {
   }
   context.TryCancel();
   stream->Finish();
-  const std::lock_guard guard(mutex_);
-  work_call_ = nullptr;
 }
 
 // Those that the coordinator does not have, oldest first. Returns when the connection has ended, or
@@ -217,8 +206,9 @@ void coordinator_line::write_reports(Stream& stream, std::uint64_t after, const 
   std::unique_lock lock(mutex_);
   while (true) {
     const auto has_more = [&] { return !kept_.empty() && kept_.back().number > after; };
-    changed_.wait_for(lock, show_life_every, [&] { return over || closing_ || has_more(); });
-    if (over || closing_ || clock_.now() - heard_at_ > deaf_after) return;
+    const auto has_ended = [&] { return over || closing_.stop_requested(); };
+    changed_.wait_for(lock, show_life_every, [&] { return has_ended() || has_more(); });
+    if (has_ended() || clock_.now() - heard_at_ > deaf_after) return;
     wire::FromAgent message;  // empty: shows that this side lives
     if (has_more()) {
       after = std::max(after + 1, kept_.front().number);
@@ -273,13 +263,9 @@ void coordinator_line::exchange_stamps() {
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;
   authorize(context);
+  const std::stop_callback cancel(closing_.get_token(), [&] { context.TryCancel(); });
   wire::AgentStamp stamp;
-  {
-    const std::lock_guard guard(mutex_);
-    if (closing_) return;
-    stamp_call_ = &context;
-    stamp.set_session(hello_.session());
-  }
+  stamp.set_session(caller(0).session());
   const auto stream = stub->Stamps(&context);
   wire::CoordinatorStamp back;
   for (int n = 0;; ++n) {
@@ -294,8 +280,6 @@ void coordinator_line::exchange_stamps() {
   }
   context.TryCancel();
   stream->Finish();
-  const std::lock_guard guard(mutex_);
-  stamp_call_ = nullptr;
 }
 
 }  // namespace lockmark::agents

@@ -9,7 +9,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -28,7 +28,7 @@ namespace lockmark::agents {
 
 class coordinator_line {
  public:
-  // `hello` says who the agent is; token and session are filled in here. `on_message` is called on
+  // `hello` says who the agent is; the session is filled in here. `on_message` is called on
   // another thread whenever take() has something new.
   coordinator_line(const real_clock& clock, std::string address, invitation i, wire::Hello hello,
                    std::function<void()> on_message);
@@ -78,7 +78,6 @@ class coordinator_line {
   void call_stamps();
   void exchange_stamps();
   void note(const exchange& e);
-  bool closing() const;
   bool pause(duration d);
 
   const real_clock& clock_;
@@ -98,9 +97,7 @@ class coordinator_line {
   std::string refusal_;
   time_point heard_at_{};
   bool welcomed_ = false;
-  bool closing_ = false;
-  grpc::ClientContext* work_call_ = nullptr;
-  grpc::ClientContext* stamp_call_ = nullptr;
+  std::stop_source closing_;  // cancels the calls
 
   std::thread work_;
   std::thread stamps_;

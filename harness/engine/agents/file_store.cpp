@@ -32,26 +32,26 @@ constexpr const char* memory_folder = "/dev/shm";
                   path.string(), std::generic_category().message(errno)));
 }
 
-void check_listing(const file_listing& listing) {
-  if (listing.files.empty() || listing.files.size() > max_files_in_set) {
+void check_listing(const wire::Attachment& listing) {
+  if (listing.files().empty() || std::cmp_greater(listing.files_size(), max_files_in_set)) {
     throw std::runtime_error(
         fmt::format("the coordinator sent a set of {} files, but a set has 1 to {}",
-                    listing.files.size(), max_files_in_set));
+                    listing.files().size(), max_files_in_set));
   }
-  if (listing.is_secret && listing.files.size() > 1) {
+  if (listing.is_secret() && listing.files().size() > 1) {
     throw std::runtime_error("the coordinator sent a secret that consists of several files");
   }
   std::uint64_t room = max_trace_bytes;
-  for (const file_entry& file : listing.files) {
-    if (!is_safe_name(file.name)) {
+  for (const wire::Attachment::File& file : listing.files()) {
+    if (!is_safe_name(file.name())) {
       throw std::runtime_error(
           "the coordinator sent a file name that is not a relative path without '..'");
     }
-    if (file.size > room) {
+    if (file.size() > room) {
       throw std::runtime_error(
           fmt::format("the coordinator sent files larger than {} MiB", max_trace_bytes >> 20U));
     }
-    room -= file.size;
+    room -= file.size();
   }
 }
 
@@ -123,11 +123,11 @@ void file_store::link_to_memory(const std::filesystem::path& path, std::string_v
 // Configuration files come with an adapter's sources, and builds copy them into a cache beside
 // those. Links to memory are therefore not enough, and the whole folder must be in memory.
 // Containers forbid execution there, which only Java does not need.
-file_store& file_store::for_adapter(const file_listing& listing) {
+file_store& file_store::for_adapter(const wire::Attachment& listing) {
   struct statvfs facts{};
   const bool allows_execution =
       statvfs(memory_folder, &facts) == 0 && (facts.f_flag & (ST_NOEXEC | ST_RDONLY)) == 0;
-  const bool is_java = !listing.files.empty() && listing.files.front().name.ends_with(".java");
+  const bool is_java = !listing.files().empty() && listing.files(0).name().ends_with(".java");
   if (!allows_execution && !is_java) return *this;
   if (!in_memory_) in_memory_ = std::make_unique<file_store>(memory_folder);
   return *in_memory_;
@@ -140,32 +140,32 @@ std::filesystem::path file_store::new_folder() {
   return folder;
 }
 
-std::filesystem::path file_store::receive(const file_listing& listing,
+std::filesystem::path file_store::receive(const wire::Attachment& listing,
                                           const std::function<void(const chunk_sink&)>& download) {
-  if (has(listing)) return received_.at(listing.version);
+  if (has(listing)) return received_.at(listing.version());
   check_listing(listing);
   const std::filesystem::path folder = new_folder();
   std::vector<std::uint64_t> missing;
-  for (const file_entry& file : listing.files) {
-    if (!listing.is_secret) create_empty(folder / file.name, file.executable);
-    missing.push_back(file.size);
+  for (const wire::Attachment::File& file : listing.files()) {
+    if (!listing.is_secret()) create_empty(folder / file.name(), file.executable());
+    missing.push_back(file.size());
   }
   std::string secret;
   download([&](std::uint32_t file, std::string_view bytes) {
     if (file >= missing.size() || bytes.size() > missing[file]) fail_changed();
     missing[file] -= bytes.size();
-    if (listing.is_secret) {
+    if (listing.is_secret()) {
       secret += bytes;
     } else {
-      append_chunk(folder / listing.files[file].name, bytes);
+      append_chunk(folder / listing.files(static_cast<int>(file)).name(), bytes);
     }
   });
   for (const std::uint64_t bytes : missing) {
     if (bytes != 0) fail_changed();
   }
-  const std::filesystem::path first = folder / listing.files.front().name;
-  if (listing.is_secret) link_to_memory(first, secret);
-  return received_[listing.version] = first;
+  const std::filesystem::path first = folder / listing.files(0).name();
+  if (listing.is_secret()) link_to_memory(first, secret);
+  return received_[listing.version()] = first;
 }
 
 }  // namespace lockmark::agents

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "agents.pb.h"
 #include "harness/base/memory_file.hpp"
 #include "harness/base/process/child_process.hpp"
 #include "harness/engine/agents/run_inputs.hpp"
@@ -37,13 +38,13 @@ class file_store {
   std::filesystem::path new_folder();
 
   // The store for an adapter and its files, which is in memory if the adapter can run there.
-  file_store& for_adapter(const file_listing& listing);
+  file_store& for_adapter(const wire::Attachment& listing);
 
-  bool has(const file_listing& listing) const { return received_.contains(listing.version); }
+  bool has(const wire::Attachment& listing) const { return received_.contains(listing.version()); }
   // Returns the path of the listing's first file. Calls `download` unless this version is stored
   // already. Rejects unsafe names, too many or too large files, and sizes that differ from the
   // listing. For a secret, the path is a link to a file in memory.
-  std::filesystem::path receive(const file_listing& listing,
+  std::filesystem::path receive(const wire::Attachment& listing,
                                 const std::function<void(const chunk_sink&)>& download);
 
  private:

@@ -1,5 +1,7 @@
 #include "harness/engine/agents/invitation.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -73,11 +75,7 @@ certificate_ptr certify(EVP_PKEY* key, long valid_s) {
 std::string random_token() {
   std::array<unsigned char, 16> bytes{};
   need(RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) == 1);
-  std::string text;
-  for (const unsigned char b : bytes) {
-    for (const unsigned digit : {b / 16U, b % 16U}) text += "0123456789abcdef"[digit];
-  }
-  return text;
+  return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
 // The base64 of a PEM text, without its frame.
@@ -122,25 +120,12 @@ std::string printed_now() {
 }
 
 void expect_valid(const X509& certificate, std::string_view where) {
-  // The invitations of older versions begin an hour before their creation.
-  const ASN1_TIME* const start = X509_get0_notBefore(&certificate);
-  if (X509_cmp_current_time(start) > 0) {
-    throw usage_error(
-        "{}: the invitation is not valid before {}, and this machine's clock shows {}; correct "
-        "the clock, or create a new one with lockmark invitation",
-        where, printed(start), printed_now());
-  }
   const ASN1_TIME* const end = X509_get0_notAfter(&certificate);
   if (X509_cmp_current_time(end) > 0) return;
   throw usage_error(
       "{}: the invitation expired on {}, and this machine's clock shows {}; create a new one with "
       "lockmark invitation, or check the clocks of both machines if it is new",
       where, printed(end), printed_now());
-}
-
-std::string_view without_end_of_line(std::string_view text) {
-  const auto last = text.find_last_not_of(" \r\n");
-  return text.substr(0, last == text.npos ? 0 : last + 1);
 }
 
 }  // namespace
@@ -171,7 +156,7 @@ invitation read_invitation(std::string_view text, std::string_view where) {
         "lockmark run --agents prints",
         where);
   };
-  text = without_end_of_line(text);
+  text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
   if (!text.starts_with(prefix)) throw refuse();
   text.remove_prefix(prefix.size());
   const auto dot = text.find('.');

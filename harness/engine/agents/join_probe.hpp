@@ -14,7 +14,7 @@ struct join_obstacle {
   std::string other_certificate{};
 };
 
-// Connects and looks at the server's certificate. Sends nothing but the start of a TLS handshake.
+// Connects and looks at the server's certificate. Sends nothing but a TLS handshake.
 // `certificate` is the invitation's, in PEM.
 task<join_obstacle> find_join_obstacle(loop& l, host_port coordinator, std::string certificate,
                                        time_point deadline);

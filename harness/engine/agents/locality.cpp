@@ -9,7 +9,6 @@
 #include <strings.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/utsname.h>
 
 #include <cerrno>
@@ -19,6 +18,7 @@
 #include <system_error>
 
 #include "harness/base/async/resolver.hpp"
+#include "harness/base/async/sockets.hpp"
 
 namespace lockmark::agents {
 namespace {
@@ -48,14 +48,6 @@ bool is_loopback_address(const std::string& host) {
           : is_loopback_v6(reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr);
   freeaddrinfo(found);
   return is_local;
-}
-
-// An abstract address: it belongs to the network namespace and has no file.
-sockaddr_un mark_address(const std::string& name) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  ("lockmark-agent-" + name).copy(&address.sun_path[1], sizeof address.sun_path - 1);
-  return address;
 }
 
 // Asks the kernel about a TCP socket of this machine. Returns 0 or an error number.
@@ -112,19 +104,14 @@ bool resolves_to_loopback(const std::string& host) {
 }
 
 // Without the socket, the coordinator treats this agent as remote, which is slower but correct.
-network_mark::network_mark() : socket_(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {
+network_mark::network_mark() {
   std::random_device random;
   name_ = fmt::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
-  const sockaddr_un address = mark_address(name_);
-  if (bind(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    socket_.reset();
-  }
+  socket_ = reserve_name("lockmark-agent-" + name_);
 }
 
 bool network_mark::exists_here(const std::string& name) {
-  const unique_fd probe{socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  const sockaddr_un address = mark_address(name);
-  return connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  return is_name_reserved("lockmark-agent-" + name);
 }
 
 std::string file_view() {

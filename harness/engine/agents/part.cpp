@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
@@ -16,13 +18,10 @@ constexpr int size_bytes = 4;
 
 // False: there is none, or not all of it.
 bool read_record(std::istream& in, wire::PartRecord& record) {
-  std::uint32_t size = 0;
-  for (int i = 0; i < size_bytes; ++i) {
-    const int byte = in.get();
-    if (byte < 0) return false;
-    size |= static_cast<std::uint32_t>(byte) << (8 * i);
-  }
-  if (size == 0 || size > static_cast<std::uint32_t>(largest_message)) return false;
+  std::string length = zeros(size_bytes);
+  if (!in.read(length.data(), size_bytes)) return false;
+  const std::uint64_t size = byte_reader{length}.little_endian(size_bytes);
+  if (size == 0 || size > largest_message) return false;
   std::string bytes(size, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(size));
   return in.gcount() == static_cast<std::streamsize>(size) && record.ParseFromString(bytes);
@@ -46,7 +45,6 @@ part_writer::part_writer(std::filesystem::path folder, const wire::Hello& agent,
   wire::PartRecord record;
   record.set_at_ns(at_ns);
   *record.mutable_beginning()->mutable_agent() = agent;
-  record.mutable_beginning()->mutable_agent()->clear_token();
   *record.mutable_beginning()->mutable_assignment() = std::move(assignment);
   record.mutable_beginning()->set_wall_ns(wall_ns);
   write(record);
@@ -62,9 +60,7 @@ part_writer::~part_writer() {
 
 void part_writer::write(const wire::PartRecord& record) {
   const std::string bytes = record.SerializeAsString();
-  std::uint32_t left = static_cast<std::uint32_t>(bytes.size());
-  for (int i = 0; i < size_bytes; ++i, left >>= 8) out_.put(static_cast<char>(left & 0xff));
-  out_.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  out_ << little_endian(bytes.size(), size_bytes) << bytes;
 }
 
 void part_writer::add(const exchange& e, std::int64_t at_ns) {

@@ -15,8 +15,8 @@
 #include <system_error>
 
 #include "harness/base/async/resolver.hpp"
+#include "harness/base/async/sockets.hpp"
 #include "harness/engine/agents/locality.hpp"
-#include "harness/job/faults/proxy/sockets.hpp"
 
 namespace lockmark::agents {
 namespace {
@@ -40,26 +40,18 @@ bool would_block() {
 
 // This fails harmlessly on a Unix socket.
 void send_without_delay(int socket) {
-  const int yes = 1;
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+  faults::set_option(socket, IPPROTO_TCP, TCP_NODELAY, 1);
 }
 
-// Returns an empty descriptor on failure. Port 0 is replaced with a free port.
-unique_fd listen_on_loopback(std::uint16_t& port) {
-  unique_fd made{socket(AF_INET, socket_flags, 0)};
-  const int yes = 1;
-  setsockopt(made.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  if (bind(made.get(), generic, size) != 0 || listen(made.get(), SOMAXCONN) != 0 ||
-      getsockname(made.get(), generic, &size) != 0) {
-    return {};
+faults::address unix_address(const std::string& path) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (path.size() >= sizeof address.sun_path) {
+    throw std::runtime_error(fmt::format("the socket path {} is too long", path));
   }
-  port = ntohs(address.sin_port);
+  path.copy(&address.sun_path[0], path.size());
+  faults::address made{.bytes = {}, .size = sizeof address};
+  std::memcpy(&made.bytes, &address, sizeof address);
   return made;
 }
 
@@ -73,27 +65,15 @@ relay::relay()
   watch(EPOLL_CTL_ADD, wakeup_.get(), wakeup_tag, EPOLLIN);
 }
 
-relay::socket_address relay::unix_address(const std::string& path) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof address.sun_path) {
-    throw std::runtime_error(fmt::format("the socket path {} is too long", path));
-  }
-  path.copy(&address.sun_path[0], path.size());
-  socket_address made{.bytes = {}, .size = sizeof address};
-  std::memcpy(&made.bytes, &address, sizeof address);
-  return made;
-}
-
 host_port relay::listen_for(const endpoint& remote, bool prefers_same_port,
                             const std::filesystem::path& folder) {
   endpoint local = remote;
   unique_fd made;
   if (remote.address.is_unix_socket()) {
     local.address.host = remote.is_socket_folder ? folder : folder / "socket";
-    const socket_address address = unix_address(local.socket_path());
+    const faults::address address = unix_address(local.socket_path());
     made = unique_fd{socket(AF_UNIX, socket_flags, 0)};
-    if (bind(made.get(), reinterpret_cast<const sockaddr*>(&address.bytes), address.size) != 0 ||
+    if (bind(made.get(), address.generic(), address.size) != 0 ||
         listen(made.get(), SOMAXCONN) != 0) {
       made.reset();
     }
@@ -113,12 +93,11 @@ host_port relay::listen_for(const endpoint& remote, bool prefers_same_port,
 
 // A name without addresses gives an empty list, and its connections are reset.
 void relay::allow(const endpoint& local) {
-  std::vector<socket_address>& addresses = destinations_.emplace_back();
+  std::vector<faults::address>& addresses = destinations_.emplace_back();
   if (local.address.is_unix_socket()) return addresses.push_back(unix_address(local.socket_path()));
   const resolved_host found = resolve_host_and_block(local.address.host, std::chrono::seconds{5});
   for (const std::string& each : found.addresses) {
-    const faults::address numeric = faults::numeric_address(each, local.address.port);
-    addresses.push_back({numeric.bytes, numeric.size});
+    addresses.push_back(faults::numeric_address(each, local.address.port));
   }
 }
 
@@ -214,12 +193,12 @@ bool relay::connect_next(std::uint64_t id, connection& c) {
   if (c.socket) watch(EPOLL_CTL_DEL, c.socket.get(), 0, 0);
   c.socket.reset();
   while (!c.untried.empty()) {
-    const socket_address address = c.untried.front();
+    const faults::address address = c.untried.front();
     c.untried.erase(c.untried.begin());
     unique_fd made{socket(address.bytes.ss_family, socket_flags, 0)};
     if (!made && faults::is_shortage(errno)) note_trouble(relay_error("open a connection"));
-    const auto* const generic = reinterpret_cast<const sockaddr*>(&address.bytes);
-    if (!made || (connect(made.get(), generic, address.size) != 0 && errno != EINPROGRESS))
+    if (!made ||
+        (connect(made.get(), address.generic(), address.size) != 0 && errno != EINPROGRESS))
       continue;
     send_without_delay(made.get());
     c.socket = std::move(made);

@@ -5,8 +5,6 @@
 // coordinator connect anywhere else.
 #pragma once
 
-#include <sys/socket.h>
-
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -17,6 +15,7 @@
 #include "agents.pb.h"
 #include "harness/base/unique_fd.hpp"
 #include "harness/engine/agents/run_inputs.hpp"
+#include "harness/job/faults/proxy/sockets.hpp"
 
 namespace lockmark::agents {
 
@@ -44,10 +43,6 @@ class relay {
   std::string trouble() const;
 
  private:
-  struct socket_address {
-    sockaddr_storage bytes{};
-    socklen_t size = 0;
-  };
   struct listener {
     unique_fd socket;
     bool is_tcp = false;
@@ -55,14 +50,13 @@ class relay {
   struct connection {
     unique_fd socket;
     std::string unsent;
-    std::vector<socket_address> untried;  // addresses to try if connecting fails
+    std::vector<faults::address> untried;  // addresses to try if connecting fails
     std::uint32_t watched = 0;
     bool connecting = false;
     bool read_ended = false;
     bool peer_ended = false;  // the socket is shut down as soon as `unsent` is empty
   };
 
-  static socket_address unix_address(const std::string& path);
   void handle(std::uint64_t tag, std::uint32_t events);
   void accept_from(std::uint32_t index);
   void open(const wire::Frame& frame);
@@ -80,7 +74,7 @@ class relay {
   unique_fd poller_;
   unique_fd wakeup_;
   std::vector<listener> listeners_;
-  std::vector<std::vector<socket_address>> destinations_;
+  std::vector<std::vector<faults::address>> destinations_;
 
   mutable std::mutex mutex_;
   std::unordered_map<std::uint64_t, connection> connections_;

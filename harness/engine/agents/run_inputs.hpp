@@ -70,22 +70,6 @@ std::string placeholder(std::size_t set);
 // Replaces the placeholder of each set with `paths[set]`.
 std::string with_paths(std::string text, const std::vector<std::string>& paths);
 
-struct file_entry {
-  std::string name;
-  std::uint64_t size = 0;
-  bool executable = false;
-};
-
-// A set of files as an agent is told about it.
-struct file_listing {
-  std::string version;  // changes whenever one of the files does
-  std::vector<file_entry> files;
-  bool is_secret = false;
-};
-
-// Throws usage_error if a file cannot be read or the set exceeds a limit.
-file_listing list_files(const file_set& set);
-
 // Whether `name` is a relative path without empty, "." or ".." components.
 bool is_safe_name(std::string_view name);
 

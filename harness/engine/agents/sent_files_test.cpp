@@ -7,6 +7,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
+#include "harness/engine/agents/assignment_writer.hpp"
 #include "harness/engine/agents/file_store.hpp"
 
 namespace lockmark::agents {
@@ -16,6 +17,14 @@ using std::filesystem::path;
 using std::filesystem::perms;
 using testing::HasSubstr;
 using testing::ThrowsMessage;
+
+wire::Attachment listing_of(const std::string& name, std::uint64_t size) {
+  wire::Attachment listing;
+  listing.set_version("1");
+  listing.add_files()->set_name(name);
+  listing.mutable_files(0)->set_size(size);
+  return listing;
+}
 
 class sent_files : public testing::Test {
  protected:
@@ -30,10 +39,10 @@ class sent_files : public testing::Test {
     return set;
   }
   // Each file contains "abc".
-  path receive(const file_listing& listing) {
+  path receive(const wire::Attachment& listing) {
     return store_.receive(listing, [&](const file_store::chunk_sink& sink) {
       ++downloads_;
-      for (std::uint32_t i = 0; i < listing.files.size(); ++i) sink(i, "abc");
+      for (std::uint32_t i = 0; std::cmp_less(i, listing.files_size()); ++i) sink(i, "abc");
     });
   }
 
@@ -68,7 +77,9 @@ TEST(file_store, files_are_private_and_removed_at_the_end) {
   path file;
   {
     file_store store;
-    const file_listing listing{"1", {{"a/key.pem", 3, false}, {"run", 0, true}}};
+    wire::Attachment listing = listing_of("a/key.pem", 3);
+    listing.add_files()->set_name("run");
+    listing.mutable_files(1)->set_executable(true);
     file = store.receive(listing, [](const file_store::chunk_sink& sink) { sink(0, "abc"); });
     const path folder = file.parent_path().parent_path();
     EXPECT_EQ(readable_text(file), "abc");
@@ -83,13 +94,13 @@ TEST(file_store, files_are_private_and_removed_at_the_end) {
 TEST_F(sent_files, an_agent_rejects_unsafe_names_and_wrong_sizes) {
   for (const std::string& name :
        std::vector<std::string>{"../x", "a/../../x", "", "a//b", ".", (folder_ / "x").string()}) {
-    const file_listing listing{"1", {{name, 3}}};
+    const wire::Attachment listing = listing_of(name, 3);
     EXPECT_THAT([&] { receive(listing); },
                 ThrowsMessage<std::runtime_error>(HasSubstr("not a relative path")));
   }
   EXPECT_EQ(downloads_, 0);
   for (const std::uint64_t size : {std::uint64_t{2}, std::uint64_t{4}, max_trace_bytes + 1}) {
-    const file_listing listing{"1", {{"a", size}}};
+    const wire::Attachment listing = listing_of("a", size);
     EXPECT_THROW(receive(listing), std::runtime_error);
   }
 }

@@ -54,10 +54,8 @@ std::string put(const std::string& url, const gateway& to, const std::string& te
   curl_easy_setopt(c, CURLOPT_ERRORBUFFER, error);
   curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, push_within_ms);
-#if CURL_AT_LEAST_VERSION(7, 87, 0)
   // Otherwise a push that has timed out still waits for its name lookup.
   curl_easy_setopt(c, CURLOPT_QUICK_EXIT, 1L);
-#endif
   curl_easy_setopt(c, CURLOPT_URL, url.c_str());
   curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, "PUT");
   curl_easy_setopt(c, CURLOPT_HTTPHEADER, list);
