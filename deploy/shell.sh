@@ -10,7 +10,7 @@ build_packages=(
   libfmt-dev libyaml-cpp-dev nlohmann-json3-dev libcli11-dev zlib1g-dev
   prometheus-cpp-dev libcurl4-openssl-dev
   libnghttp2-dev libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
-  libjs-chart.js libkainjow-mustache-dev libcsv-dev libutf8proc-dev
+  libjs-chart.js libkainjow-mustache-dev libcsv-dev libutf8proc-dev libboost-dev
 )
 # The portable packages bundle the SASL plugins.
 packaging_packages=(dpkg-dev file git libsasl2-modules libsasl2-modules-gssapi-mit)

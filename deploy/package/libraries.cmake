@@ -12,6 +12,7 @@ if(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
 endif()
 set(lm_libraries
   "Asio|libasio-dev|source|BSL-1.0|2003-2022 Christopher M. Kohlhoff"
+  "Boost.Math|libboost-dev|source|BSL-1.0|2006-2020 John Maddock, Paul A. Bristow and others"
   "CLI11|libcli11-dev|source|BSD-3-Clause|2017-2022 University of Cincinnati"
   "JSON for Modern C++|nlohmann-json3-dev|source|MIT|2013-2022 Niels Lohmann"
   "Mustache|libkainjow-mustache-dev|source|BSL-1.0|2015-2020 Kevin Wojniak"

@@ -1,10 +1,13 @@
 lockmark_library(lm_stats OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp fairness.cpp confidence.cpp bootstrap.cpp
-    stationarity.cpp littles_law.cpp median.cpp censored.cpp
+    stationarity.cpp littles_law.cpp median.cpp censored.cpp distributions.cpp
   USES fmt::fmt ZLIB::ZLIB OpenSSL::Crypto)
+# Outside the batches, an edit elsewhere does not compile Boost.Math again.
+set_source_files_properties(distributions.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 lockmark_test(stats_test
   SOURCES histogram_test.cpp hdr_encoding_test.cpp hlog_test.cpp random_test.cpp fairness_test.cpp
     confidence_test.cpp stationarity_test.cpp littles_law_test.cpp median_test.cpp
+    distributions_test.cpp
   USES lm_stats LABELS unit)
 lockmark_test(stats_simulation_test
   SOURCES confidence_simulation_test.cpp USES lm_stats LABELS simulation)

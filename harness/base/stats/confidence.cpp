@@ -2,59 +2,12 @@
 
 #include <cmath>
 
+#include "harness/base/stats/distributions.hpp"
+
 namespace lockmark::stats {
 namespace {
 
 constexpr double tail = (1 - confidence_level) / 2;
-
-// Binomial(n, q) from its mode outward until nothing is left, normalised by its sum: exact to
-// rounding for any n, without factorials. Covers tens of standard deviations, never the whole
-// range.
-class binomial {
- public:
-  binomial(std::int64_t n, double q) {
-    const auto mode = std::min(n, static_cast<std::int64_t>(static_cast<double>(n + 1) * q));
-    const double odds = q / (1 - q);
-    std::vector<double> below;
-    double weight = 1;
-    for (std::int64_t k = mode; k > 0 && weight > negligible; --k) {
-      weight *= static_cast<double>(k) / (static_cast<double>(n - k + 1) * odds);
-      below.push_back(weight);
-    }
-    first_ = mode - static_cast<std::int64_t>(below.size());
-    mass_.assign(below.rbegin(), below.rend());
-    mass_.push_back(1);
-    weight = 1;
-    for (std::int64_t k = mode; k < n && weight > negligible; ++k) {
-      weight *= odds * static_cast<double>(n - k) / static_cast<double>(k + 1);
-      mass_.push_back(weight);
-    }
-    double sum = 0;
-    for (double m : mass_) sum += m;
-    for (double& m : mass_) m /= sum;
-  }
-
-  // The largest k with P(X <= k - 1) <= p.
-  std::int64_t low_rank(double p) const {
-    double below = 0;
-    std::size_t i = 0;
-    while (i < mass_.size() && below + mass_[i] <= p) below += mass_[i++];
-    return first_ + static_cast<std::int64_t>(i);
-  }
-
-  // The smallest k with P(X >= k) <= p; n + 1 if there is none up to n.
-  std::int64_t high_rank(double p) const {
-    double above = 0;
-    std::size_t i = mass_.size();
-    while (i > 0 && above + mass_[i - 1] <= p) above += mass_[--i];
-    return first_ + static_cast<std::int64_t>(i);
-  }
-
- private:
-  static constexpr double negligible = 1e-20;
-  std::int64_t first_ = 0;
-  std::vector<double> mass_;
-};
 
 // The bootstrap knows only the number of failures, so the order statistics supply their times.
 confidence_interval with_failed_times(confidence_interval redrawn, const confidence_interval& exact,
@@ -92,8 +45,8 @@ bool is_supported(double q, std::int64_t n) {
 }
 
 rank_interval order_statistic_ranks(double q, std::int64_t n) {
-  const binomial below_quantile(n, q);
-  return {below_quantile.low_rank(tail), below_quantile.high_rank(tail)};
+  // The high rank is the low rank of the attempts above the quantile, counted from the other end.
+  return {binomial_lower_bound(n, q, tail), n + 1 - binomial_lower_bound(n, 1 - q, tail)};
 }
 
 std::optional<confidence_interval> order_statistic_interval(const attempts& all, double q) {

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <span>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/stats/distributions.hpp"
 #include "harness/base/stats/random.hpp"
 #include "harness/output/text/text.hpp"
 
@@ -23,10 +23,6 @@ constexpr double notable_p99_ns = 1e6;
 // A change has no effect if its interval ends within this many notable gains.
 constexpr double most_hidden_gains = 2;
 
-// Student's t for a 95 % interval, from fewest_rounds on.
-constexpr std::array<double, most_rounds - fewest_rounds + 1> t_values{4.303, 3.182, 2.776, 2.571,
-                                                                       2.447, 2.365, 2.306, 2.262};
-
 using samples = std::span<const sample>;
 
 template <class Value>
@@ -39,8 +35,9 @@ stored::effect difference(samples before, samples after, Value value) {
   }
   for (std::size_t i = 0; i < after.size(); ++i)
     squares += std::pow(value(after[i]) - value(before[i]) - (mean_after - mean_before), 2);
-  const double margin =
-      t_values.at(after.size() - fewest_rounds) * std::sqrt(squares / (n - 1) / n);
+  // Student's t for a 95 % interval, to three decimals as in printed tables.
+  const double t = std::round(stats::student_quantile(0.025, n - 1) * 1000) / 1000;
+  const double margin = t * std::sqrt(squares / (n - 1) / n);
   return {mean_before, mean_after, mean_after - margin, mean_after + margin};
 }
 
