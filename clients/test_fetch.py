@@ -114,8 +114,6 @@ class Offline(Fetching):
 
     def test_a_series_follows_new_releases_and_works_offline(self):
         self.publish("5.0.0", "5.9.0", "5.10.0b1", "6.0.0")
-        # Earlier releases built 5.0.0 in a folder with this name.
-        (self.out / "redis_py@5").mkdir(parents=True)
         self.assertIn("redis-py 5.9.0", self.fetch("redis_py@5"))
         self.assert_redis("redis_py@5", "5.9.0")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Check that the paths under deploy/interop, which earlier releases documented, still work.
+"""Check that the scripts and the helper libraries work by their paths in this folder.
 
 Usage: test_paths.py [Scripts|OtherLanguages]...
 """
@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-OLD = ROOT / "deploy/interop"
+CLIENTS = ROOT / "clients"
 
 
 class InTemporaryFolder(unittest.TestCase):
@@ -38,17 +38,14 @@ class InTemporaryFolder(unittest.TestCase):
 
 class Scripts(InTemporaryFolder):
     def test_build_lists_the_clients(self) -> None:
-        self.assertIn("redisson ", self.run_command(OLD / "build", "--list"))
+        self.assertIn("redisson ", self.run_command(CLIENTS / "build", "--list"))
 
     def test_build_writes_to_build_interop_in_a_checkout(self) -> None:
         shutil.copytree(ROOT / "clients", self.folder / "clients")
-        for folder in ("deploy", "drivers/exec"):
-            (self.folder / folder).mkdir(parents=True)
-        shutil.copy(OLD, self.folder / "deploy", follow_symlinks=False)
-        for script in ("deploy/interop/build", "clients/build"):
-            # Without an interpreter, the build fails before it downloads anything.
-            self.run_command(script, "kazoo", status=1, LOCKMARK_PYTHON="no-such-python")
-            (self.folder / "build/interop/logs/kazoo").unlink()
+        (self.folder / "drivers/exec").mkdir(parents=True)
+        # Without an interpreter, the build fails before it downloads anything.
+        self.run_command("clients/build", "kazoo", status=1, LOCKMARK_PYTHON="no-such-python")
+        self.assertTrue((self.folder / "build/interop/logs/kazoo").exists())
 
     def test_installed_build_needs_an_output_folder(self) -> None:
         shutil.copytree(ROOT / "clients", self.folder / "share/lockmark/clients")
@@ -59,20 +56,21 @@ class Scripts(InTemporaryFolder):
 
     def test_launch_provides_the_helper_library(self) -> None:
         (self.folder / "adapter.py").write_text("import lockmark\nprint(lockmark.Adapter)\n")
-        self.assertIn("lockmark.Adapter", self.run_command(OLD / "launch", "adapter.py"))
+        self.assertIn("lockmark.Adapter", self.run_command(CLIENTS / "launch", "adapter.py"))
 
     def test_python_path(self) -> None:
         program = "from lockmark import Adapter"
-        self.run_command(sys.executable, "-c", program, PYTHONPATH=str(OLD / "sdk/python"))
+        self.run_command(sys.executable, "-c", program, PYTHONPATH=str(CLIENTS / "sdk/python"))
 
 
 class OtherLanguages(InTemporaryFolder):
     def test_node_path(self) -> None:
-        self.run_command("node", "-e", "require('lockmark')", NODE_PATH=str(OLD / "sdk/node"))
+        helper = str(CLIENTS / "sdk/node")
+        self.run_command("node", "-e", "require('lockmark')", NODE_PATH=helper)
 
     def test_go_replace_directive(self) -> None:
         (self.folder / "go.mod").write_text(
-            f'module adapter\nrequire lockmark v0.0.0\nreplace lockmark => "{OLD}/sdk/go"\n'
+            f'module adapter\nrequire lockmark v0.0.0\nreplace lockmark => "{CLIENTS}/sdk/go"\n'
         )
         (self.folder / "main.go").write_text(
             'package main\nimport "lockmark"\nfunc main() { _ = lockmark.Run }\n'
@@ -81,7 +79,7 @@ class OtherLanguages(InTemporaryFolder):
 
     def test_java_source_path(self) -> None:
         (self.folder / "Mine.java").write_text("class Mine { lockmark.Call call; }\n")
-        self.run_command("javac", "-d", ".", "-sourcepath", OLD / "sdk/java", "Mine.java")
+        self.run_command("javac", "-d", ".", "-sourcepath", CLIENTS / "sdk/java", "Mine.java")
 
 
 if __name__ == "__main__":

@@ -112,8 +112,6 @@ update_folder() {
     logged make_client >>"$log"
     [ "$status" -eq 0 ] || explain_failure
     echo "$title $version" >"$to/version"
-    # lockmark refuses a library option that is not in this list, which the adapter would ignore.
-    inputs | grep -aoE '"[a-z_]+"' | sort -u >"$to/words"
     echo "$fingerprint" >"$to/fingerprint"
     rm -rf "$folder"
     mv "$to" "$folder"
@@ -121,11 +119,10 @@ update_folder() {
   if declare -F finish >/dev/null; then finish 8>&- 9>&-; fi
 }
 
-# Makes the name of a series a link to $folder. Earlier releases built a folder with that name.
+# Makes the name of a series a link to $folder.
 link_series() {
   rm -rf "$to"
   ln -s "${folder##*/}" "$to"
-  if [ ! -L "$out/$client" ]; then rm -rf "${out:?}/$client"; fi
   mv -T "$to" "$out/$client"
 }
 

@@ -41,7 +41,7 @@ class Cases:
         self.assertEqual(ready.pop("unread_options", []), [])
         self.assertIs(ready.pop("wipes"), True)
         features = ["cancel", "lease", "renewable", "server-side wait"]
-        expected = dict(ready=True, protocol=2, features=features, version="lease 30000")
+        expected = dict(ready=True, protocol=3, features=features, version="lease 30000")
         self.assertEqual(ready, {**expected, "label": "memory"})
 
     def test_session_lock_has_no_validity(self):
@@ -174,7 +174,7 @@ class Cases:
         self.assertEqual(lock.call("renew", "a", old_handle=True)["token"], 1)
 
     def test_loss_is_reported_before_and_after_the_release(self):
-        lock = self.adapter(hello={"accepts": ["lost"]})
+        lock = self.adapter()
         lock.call("acquire", "a", 3)
         for released in (False, True):
             number = lock.start("wipe", "", names=["a"])
@@ -184,16 +184,11 @@ class Cases:
             self.assertEqual(lock.call("release", "a", 3).get("called", True), not released)
 
     def test_loss_follows_its_grant(self):
-        lock = self.adapter(hello={"accepts": ["lost"]})
+        lock = self.adapter()
         self.assertEqual(lock.result("acquire", "doomed", 2), "granted")
         self.assertEqual(lock.read(), {"lost": KEY, "client": 2})
         self.assertEqual(lock.result("acquire", "doomed", 1), "deadline")
         self.assertEqual(lock.result("acquire", "a", 1), "granted")
-
-    def test_loss_is_not_sent_to_an_older_lockmark(self):
-        lock = self.adapter()
-        self.assertEqual(lock.result("acquire", "doomed"), "granted")
-        self.assertEqual(lock.result("release", "doomed"), "granted")
 
     def test_unconfirmed_release(self):
         lock = self.adapter()

@@ -26,9 +26,7 @@ def figure(name: str) -> str:
 
 
 def headline(name: str) -> str:
-    """Older releases export no headline metrics."""
-    exact, any_metric = (of_row("lockmark_row_headline", f'figure="{n}"') for n in (name, "tps"))
-    return f"(({exact}) or (({figure(name)}) unless ({any_metric})))"
+    return of_row("lockmark_row_headline", f'figure="{name}"')
 
 
 def verdict() -> stat.Panel:

@@ -94,13 +94,7 @@ def finished_runs(*matchers: str) -> table.Panel:
         return result("session, row, run", f"lockmark_finished_run_{metric}", *matchers, *more)
 
     def figure(name: str) -> str:
-        """Older releases export no headline metrics."""
-        matcher = f'figure="{name}"'
-        if name == "longest_gap":
-            return of_run("figure", matcher)
-        any_metric = of_run("headline", 'figure="tps"')
-        older = f"({of_run('figure', matcher)}) unless ({any_metric})"
-        return f"({of_run('headline', matcher)} or ({older}))"
+        return of_run("figure" if name == "longest_gap" else "headline", f'figure="{name}"')
 
     figures = [*HEADLINE, ("longest gap", styles.GAP, "longest_gap")]
     return listing(

@@ -196,7 +196,6 @@ std::unique_ptr<driver> make_real(const driver_setup& setup) {
               .schemes = words_in(client.schemes, " "),
               .has = {}};
   what.has_public_argv = true;
-  check_adapter_knows(lock, setup.options, what.argv.front());
   return make_driver(setup, std::move(what));
 }
 

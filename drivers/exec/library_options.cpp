@@ -4,10 +4,8 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 
 #include "harness/base/errors.hpp"
-#include "harness/base/files.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -200,19 +198,6 @@ void check_library_options(std::string_view lock, const option_values& options) 
     }
     throw usage_error("options.{}: {} ignores it with options.{}; remove one of them", o.name, lock,
                       o.ignored_with);
-  }
-}
-
-// clients/builders/client.sh lists the quoted words of an adapter's source in this file.
-void check_adapter_knows(std::string_view lock, const option_values& options,
-                         const std::string& adapter) {
-  const std::filesystem::path folder = std::filesystem::path(adapter).parent_path();
-  for (const library_option& o : options_in_use(lock, options)) {
-    const std::string words = readable_text(folder / "words");
-    if (words.find(fmt::format("\"{}\"", o.name)) != words.npos) continue;
-    throw usage_error(
-        "options.{}: the installed adapter for {} is older than this option; run lockmark fetch {}",
-        o.name, lock, folder.filename().string());
   }
 }
 

@@ -17,10 +17,6 @@ std::vector<lock_option> library_options(std::string_view lock);
 // Throws usage_error if another option would make the library ignore one of them.
 void check_library_options(std::string_view lock, const option_values& options);
 
-// Throws usage_error if the built `adapter` is too old to know one of the options that are set.
-void check_adapter_knows(std::string_view lock, const option_values& options,
-                         const std::string& adapter);
-
 // A warning if the job's timeout ends an acquire before the retries that the options ask for.
 std::optional<std::string> retries_cut_short(std::string_view lock, const option_values& options,
                                              duration wait);

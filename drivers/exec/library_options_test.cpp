@@ -46,13 +46,6 @@ TEST(library_options, are_refused_if_the_library_would_ignore_them) {
   EXPECT_NO_THROW(check("exec/redsync", {{"retries", "off"}, {"pool_size", "2"}})());
 }
 
-TEST(library_options, are_refused_by_an_adapter_from_an_older_release) {
-  const std::string adapter = "/nonexistent/redsync@4.8.1/adapter";
-  EXPECT_NO_THROW(check_adapter_knows("exec/redsync", {{"retries", "own"}}, adapter));
-  EXPECT_THAT([&] { check_adapter_knows("exec/redsync", {{"tries", "3"}}, adapter); },
-              ThrowsMessage<usage_error>(HasSubstr("run lockmark fetch redsync@4.8.1")));
-}
-
 TEST(library_options, warn_if_the_wait_ends_before_the_retries) {
   const option_values ten{{"retry_count", "10"}};
   EXPECT_THAT(retries_cut_short("exec/node_redlock", ten, 1s),

@@ -16,21 +16,17 @@ named_job find_job(const std::string& path_or_name, const std::vector<std::strin
   return {found.name, config::parse_job(found.yaml, found.file, assignments)};
 }
 
-job_text find_job_text(const std::string& path_or_name) {
-  const std::filesystem::path path(path_or_name);
+job_text find_job_text(const std::string& name) {
+  const std::filesystem::path path(name);
   if (std::filesystem::is_regular_file(path)) {
-    return {path.stem().string(), path_or_name, config::read_job_file(path_or_name)};
+    return {path.stem().string(), name, config::read_job_file(name)};
   }
-  // The released path workloads/jobs/faults/NAME.yaml names a built-in fault scenario.
-  const bool is_former_file =
-      path.parent_path().string().ends_with("workloads/jobs/faults") && path.extension() == ".yaml";
-  const std::string name = is_former_file ? path.stem().string() : path_or_name;
-  auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
+  auto shipped = workloads::shipped_jobs().find(name);
   if (shipped == workloads::shipped_jobs().end())
     shipped = workloads::shipped_jobs().find("faults/" + name);
   if (shipped == workloads::shipped_jobs().end()) {
     throw usage_error("job \"{}\" is neither a file nor a built-in job; the built-in jobs are {}",
-                      path_or_name, shipped_job_names());
+                      name, shipped_job_names());
   }
   return {name, name + ".yaml", std::string(shipped->second), true};
 }

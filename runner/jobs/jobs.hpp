@@ -28,7 +28,7 @@ struct job_text {
 };
 
 // The same, not yet read. Throws usage_error and config_error.
-job_text find_job_text(const std::string& path_or_name);
+job_text find_job_text(const std::string& name);
 
 // Whether a word of the command line is meant as a job, and not as a lock or a pattern.
 bool names_a_job(const std::string& word);

@@ -59,7 +59,7 @@ class Lockmark:
             words = re.sub(r"HOST(\d)", rf"127.0.0.\1:{port}", arguments).split()
             error = self.call("run", "small.yaml", "--out", "small.yaml/runs", *words).stderr
         # A third-party client need not be built: it is looked up after its options are checked.
-        signs = ("lockmark: run folder", "deploy/interop/build", "run lockmark fetch")
+        signs = ("lockmark: run folder", "run lockmark fetch")
         accepted = any(sign in error for sign in signs)
         return None if accepted else error
 
@@ -80,9 +80,9 @@ def names(lockmark):
     for lock in json.loads(lockmark.output("list", "--format", "json")):
         found[f"topologies of {lock['lock']}"] = set(lock["topologies"])
     found["claims"] = set(re.findall(r"^\d\w*", lockmark.output("claims", "--list"), re.MULTILINE))
-    # A description follows each name: in parentheses in older releases, otherwise in a column.
+    # A description follows each name, in a column.
     found["local topologies"] = set(re.findall(
-        rf"\b((?:{'|'.join(BACKENDS)})[-\w]*) [( ]", lockmark.output("up", "--help")))
+        rf"\b((?:{'|'.join(BACKENDS)})[-\w]*)  ", lockmark.output("up", "--help")))
     return found
 
 
@@ -150,7 +150,5 @@ def outputs(lockmark):
 def documented_metrics(source):
     """Includes metrics that only some runs have. harness/output/metrics tests this page against code."""
     path = Path(source) / "docs/reference/metrics.md"
-    if not path.exists():  # an older release
-        path = Path(source) / "dashboards/METRICS.md"
     page = path.read_text(encoding="utf-8")
     return set(re.findall(r"^\| `(lockmark_\w+)", page, re.MULTILINE))

@@ -9,7 +9,6 @@ from pathlib import Path
 
 ACTION = Path(__file__).resolve().parents[2] / "deploy/package/action"
 BOT = "github-actions[bot]"
-SHARED_MARKER = "<!-- lockmark gate -->"
 NOTE = "*This summary was truncated. The job log has the full text.*\n"
 FORBIDDEN = "gh: Resource not accessible by integration (HTTP 403)"
 
@@ -186,8 +185,7 @@ class Action(unittest.TestCase):
     def test_never_edits_another_users_comment(self):
         self.job("first\n")
         own = self.comments()[0]
-        copies = [{"user": user, "body": body} for user in ("alice", "other[bot]")
-                  for body in (own["body"], f"{SHARED_MARKER}\nold")]
+        copies = [{"user": user, "body": own["body"]} for user in ("alice", "other[bot]")]
         for existing in (copies, [own, *copies]):
             self.set_comments(existing)
             self.job("second\n")
@@ -199,18 +197,6 @@ class Action(unittest.TestCase):
         self.job("first\n", FAKE_USER="alice")
         self.job("second\n", FAKE_USER="alice")
         self.assertEqual(self.results(), ["second"])
-
-    def test_first_gate_takes_over_the_shared_comment(self):
-        self.set_comments([{"user": BOT, "body": f"{SHARED_MARKER}\r\nold"}])
-        self.job("a\n", LOCKMARK_NAME="a")
-        self.job("b\n", LOCKMARK_NAME="b")
-        self.assertEqual(self.results(), ["a", "b"])
-
-    def test_own_comment_is_preferred_to_the_shared_comment(self):
-        self.job("first\n")
-        self.set_comments([*self.comments(), {"user": BOT, "body": f"{SHARED_MARKER}\nold"}])
-        self.job("second\n")
-        self.assertEqual(self.results(), ["second", "old"])
 
     def test_failed_call_gives_one_notice_and_changes_nothing(self):
         self.job("first\n", LOCKMARK_NAME="old")

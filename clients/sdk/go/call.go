@@ -36,7 +36,7 @@ func (c *callState) reportLoss() {
 }
 
 func (c *callState) updateLoss(change func(*loss)) {
-	if c.loss == nil { // lockmark does not accept the message for this call
+	if c.loss == nil { // a call within a cycle
 		return
 	}
 	c.loss.Lock()

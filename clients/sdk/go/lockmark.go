@@ -83,9 +83,6 @@ type Setup struct {
 
 	// FixedLease is the lease of a library that ignores Call.Lease, or zero.
 	FixedLease time.Duration `json:"-"`
-
-	acceptsLost bool
-	protocol    int
 }
 
 // Alive reports that the session was lost or is working again. Any goroutine may call it.

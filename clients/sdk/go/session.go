@@ -107,7 +107,7 @@ func (s *session) connect() (err error) {
 	}
 	sort.Strings(features)
 	send(ready{
-		Ready: true, Protocol: s.setup.protocol, Features: features, Version: s.setup.Version,
+		Ready: true, Protocol: protocolVersion, Features: features, Version: s.setup.Version,
 		Label: s.setup.Label, Wipes: s.adapter.Wipe != nil,
 		FixedLeaseMs: s.setup.FixedLease.Milliseconds(),
 	})
@@ -194,9 +194,7 @@ func (s *session) start(r *request, received int64) error {
 		Grace:     milliseconds(r.GraceMs, 0),
 		callState: callState{op: op, request: r, received: received, ctx: context.Background()},
 	}
-	if s.setup.acceptsLost {
-		call.loss = &loss{holds: op != opAcquire}
-	}
+	call.loss = &loss{holds: op != opAcquire}
 	if (op == opAcquire || op == opRelease) && s.setup.Features["cancel"] {
 		// The context outlives the call, because a library may tie the lock to it.
 		ctx, cancel := context.WithCancel(call.ctx)

@@ -9,6 +9,8 @@ import (
 	"time"
 )
 
+const protocolVersion = 3
+
 type request struct {
 	Op      string   `json:"op"`
 	ID      uint64   `json:"id"`
@@ -123,22 +125,12 @@ func parseHello(line []byte) (*Setup, error) {
 		LeaseMs   int64 `json:"lease_ms"`
 		SessionMs int64 `json:"session_ms"`
 		WithinMs  int64 `json:"within_ms"`
-
-		Accepts     []string `json:"accepts"`
-		MaxProtocol int      `json:"max_protocol"`
 	}
 	err := json.Unmarshal(line, &hello)
 	setup := &hello.Setup
 	setup.Lease = milliseconds(hello.LeaseMs, 30000)
 	setup.SessionTimeout = milliseconds(hello.SessionMs, 10000)
 	setup.ConnectTimeout = milliseconds(hello.WithinMs, 5000)
-	for _, message := range hello.Accepts {
-		setup.acceptsLost = setup.acceptsLost || message == "lost"
-	}
-	setup.protocol = 2
-	if hello.MaxProtocol >= 3 {
-		setup.protocol = 3
-	}
 	hasSession := setup.Scheme == "zookeeper" || setup.Scheme == "etcd"
 	setup.Features = map[string]bool{
 		"server-side wait": true,

@@ -58,11 +58,6 @@ class CycleCases:
         self.assertEqual(process.ready["protocol"], 3)
         return Plan(process, is_open, retry_ns)
 
-    def test_chooses_a_version_that_lockmark_knows(self):
-        for offered, chosen in ((2, 2), (9, 3)):
-            ready = self.adapter(hello={"max_protocol": offered}).ready
-            self.assertEqual(ready["protocol"], chosen)
-
     def test_cycles_keep_their_order_holds_and_think_times(self):
         plan = self.plan()
         plan.send(cycle(7, "a", 1, hold=5 * MS), cycle(8, 'b"\\é', 1, start=3 * MS))

@@ -501,7 +501,6 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
                    found_.search.confirmed_per_s().value_or(0));
   EXPECT_EQ(j.at("probes").size(), found_.search.probes.size());
   EXPECT_FALSE(j.at("plan").empty());
-  EXPECT_TRUE(j.at("replayed").is_null());
   const std::string terminal = shown_as("text", found_, 80);
   EXPECT_THAT(terminal, testing::StartsWith("memory/lock sustains "));
   EXPECT_LT(terminal.find("* p99  o p50"), terminal.find("Plan"));

@@ -309,7 +309,6 @@ json to_json(const findings& r) {
   j["basics"] = r.base ? basics_json(*r.base) : json();
   j["hottest_key"] = hottest_key_json(r);
   j["trace"] = r.trace ? trace_json(r, *r.trace) : json();
-  j["replayed"] = nullptr;  // a released field that no longer has a value
   add_search(r, r.search, j);
   j["unconfirmed"] = answer_json(why_unconfirmed(r));
   j["slowdown"] = slowdown_json(r.slows_down);

@@ -28,7 +28,6 @@ public final class Call {
   long began;
   long ended;
   Outcome outcome;
-  private final boolean acceptsLost;
   private Thread caller;
   private boolean holds; // an acquire: its grant has been sent
   private boolean lost;
@@ -46,7 +45,6 @@ public final class Call {
     lease = Duration.ofMillis(request.number("lease_ms"));
     wait = Duration.ofMillis(request.number("wait_ms"));
     grace = Duration.ofMillis(request.number("grace_ms"));
-    acceptsLost = setup.acceptsLost;
     holds = !op.equals("acquire");
   }
 
@@ -63,13 +61,12 @@ public final class Call {
     request = Json.EMPTY;
     id = 0;
     received = 0;
-    acceptsLost = false;
   }
 
   /** Reports that the library said this lock was lost. Any thread may call this at any time. */
   public synchronized void lost() {
     lost = true;
-    if (holds && acceptsLost) {
+    if (holds) {
       new Message().put("lost", request.number("key")).put("client", client).send();
     }
   }

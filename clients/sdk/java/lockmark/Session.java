@@ -20,14 +20,12 @@ final class Session<H> {
   final Errors errors;
   final Map<Long, Call> cancellable = new ConcurrentHashMap<>();
   private final Map<Integer, Client<H>> clients = new HashMap<>();
-  private final long protocol;
   private Plan plan;
 
   private Session(Adapter<H> adapter, Json hello) {
     this.adapter = adapter;
     setup = new Setup(hello);
     errors = new Errors(adapter, setup);
-    protocol = Math.max(2, Math.min(PROTOCOL, hello.number("max_protocol")));
   }
 
   static <H> void run(Adapter<H> adapter) {
@@ -63,7 +61,7 @@ final class Session<H> {
     var renew = adapter.getClass().getMethod("renew", Object.class, Call.class);
     if (renew.getDeclaringClass() != Adapter.class) setup.features.add("renewable");
     adapter.connect(setup);
-    Message ready = new Message().put("ready", true).put("protocol", protocol);
+    Message ready = new Message().put("ready", true).put("protocol", PROTOCOL);
     if (!setup.version.isEmpty()) ready.put("version", setup.version);
     if (!setup.label.isEmpty()) ready.put("label", setup.label);
     if (setup.fixedLease != null) declareFixedLease(ready);

@@ -40,7 +40,6 @@ public final class Setup {
   /** If the library ignores {@link Call#lease}, set this to the lease that it uses. */
   public Duration fixedLease;
 
-  final boolean acceptsLost;
   final Set<String> unreadOptions;
 
   Setup(Json hello) {
@@ -72,7 +71,6 @@ public final class Setup {
     lease = millis(hello.number("lease_ms"), 30_000);
     sessionTimeout = millis(hello.number("session_ms"), 10_000);
     connectTimeout = millis(hello.number("within_ms"), 5_000);
-    acceptsLost = hello.texts("accepts").contains("lost");
     features.add("server-side wait");
     if (scheme.startsWith("redis")) features.add("lease");
     if (scheme.equals("zookeeper") || scheme.equals("etcd")) {

@@ -10,7 +10,7 @@ const { traceOf } = require("./stack.js");
 
 /** @typedef {import("./index.d.ts").Call<any>} Call */
 
-const LATEST_PROTOCOL = 3;
+const PROTOCOL = 3;
 const LONGEST_LEASE_MS = 24 * 3600 * 1000;
 
 /** @param {unknown} handle */
@@ -62,7 +62,7 @@ class Lock {
     }
     send({
       ready: true,
-      protocol: Math.min(LATEST_PROTOCOL, Math.max(2, this.hello.max_protocol ?? 2)),
+      protocol: PROTOCOL,
       features: [...setup.features],
       version: setup.version || undefined,
       label: setup.label || undefined,

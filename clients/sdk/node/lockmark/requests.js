@@ -20,15 +20,11 @@ class Call {
   // A property, so that an adapter can pass it to a library as a callback.
   lost = () => {
     this.wasLost = true;
-    if (this.holds && this.acceptsLost) send({ lost: this.request.key, client: this.client });
+    if (this.holds) send({ lost: this.request.key, client: this.client });
   };
 
-  /**
-   * @param {Message} request @param {string} prefix @param {bigint} received
-   * @param {boolean} acceptsLost
-   */
-  constructor(request, prefix, received, acceptsLost) {
-    this.acceptsLost = acceptsLost;
+  /** @param {Message} request @param {string} prefix @param {bigint} received */
+  constructor(request, prefix, received) {
     this.holds = request.op !== "acquire"; // an acquire: its grant has been sent
     this.request = request;
     this.received = received;
@@ -71,7 +67,6 @@ class Requests {
   constructor(lock) {
     this.lock = lock;
     this.setup = lock.setup;
-    this.acceptsLost = lock.hello.accepts?.includes("lost") ?? false;
   }
 
   /** @param {Message} request @param {bigint} received */
@@ -83,7 +78,7 @@ class Requests {
       waiting.controller?.abort();
       return;
     }
-    const call = new Call(request, this.setup.prefix, received, this.acceptsLost);
+    const call = new Call(request, this.setup.prefix, received);
     if (request.op === "acquire" || request.op === "release") {
       this.cancellable.set(request.id, call);
     }

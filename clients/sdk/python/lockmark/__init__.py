@@ -30,7 +30,7 @@ def run(adapter: Adapter) -> NoReturn:
     setup = Setup(hello)
     errors = Errors(adapter, setup, sys._getframe(1).f_code.co_filename)
     try:
-        session = Session(adapter, setup, errors, min(3, hello.get("max_protocol", 2)))
+        session = Session(adapter, setup, errors)
         if session.is_async:
             from ._tasks import serve
         else:

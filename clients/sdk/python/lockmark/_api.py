@@ -70,7 +70,6 @@ class Setup:
         self.version = ""
         self.label = ""
         self.fixed_lease: float | None = None
-        self._accepts_lost = "lost" in hello.get("accepts", [])
 
     def alive(self, alive: bool) -> None:
         """Report that the session was lost or is working again. Any thread may call this."""

@@ -41,7 +41,6 @@ class Request(Call):
         self._message = message
         self._received = received
         self._place = (key, self.shared)
-        self._accepts_lost = setup._accepts_lost
         self._holds = message["op"] != "acquire"  # an acquire: its grant has been sent
         self._lost = False
 
@@ -49,7 +48,7 @@ class Request(Call):
         with _losing:
             self._lost = True
             report = self._holds
-        if report and self._accepts_lost:
+        if report:
             send({"lost": self._message["key"], "client": self._message["client"]})
 
     def _grant_sent(self) -> None:

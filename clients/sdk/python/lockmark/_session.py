@@ -21,6 +21,7 @@ from ._worker import Workers
 if TYPE_CHECKING:
     from ._plan import Plan
 
+_PROTOCOL = 3
 _CLOSE_SECONDS = 2.0
 _LONGEST_LEASE_SECONDS = 24 * 3600
 # Constants of inspect, which is slow to import.
@@ -70,7 +71,7 @@ class Session:
     plan: Plan
     fixed_lease_ms: int | None = None
 
-    def __init__(self, adapter: Adapter, setup: Setup, errors: Errors, protocol: int) -> None:
+    def __init__(self, adapter: Adapter, setup: Setup, errors: Errors) -> None:
         if isinstance(adapter, type) or not hasattr(adapter, "wipe"):
             raise AdapterError(
                 "lockmark.run() needs an instance of a subclass of lockmark.Adapter, "
@@ -83,7 +84,6 @@ class Session:
         self.lock: Any = adapter  # has acquire(), release() and renew()
         self.clients: dict[int, Client] = {}
         self.cancellable: dict[int, Request] = {}
-        self._protocol = protocol
         self._options = setup.options  # connect() may replace it
         if type(adapter).renew is not Adapter.renew:
             setup.features.add("renewable")
@@ -116,7 +116,7 @@ class Session:
 
     def _send_ready(self) -> None:
         setup = self.setup
-        ready: dict[str, Any] = {"ready": True, "protocol": self._protocol}
+        ready: dict[str, Any] = {"ready": True, "protocol": _PROTOCOL}
         if setup.fixed_lease is not None:
             ready["fixed_lease_ms"] = self.fixed_lease_ms = _fixed_lease_ms(setup.fixed_lease)
             setup.features = {*setup.features, "lease"}
