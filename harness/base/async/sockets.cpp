@@ -9,7 +9,7 @@ namespace lockmark {
 namespace {
 
 // `attach` is bind() or connect().
-unique_fd abstract_socket(const std::string& name, decltype(&::bind) attach) {
+unique_fd abstract_socket(const std::string& name, decltype(&::connect) attach) {
   const asio::local::datagram_protocol::endpoint address('\0' + name);
   unique_fd made{socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   if (made && attach(made.get(), address.data(), static_cast<socklen_t>(address.size())) != 0) {
