@@ -17,7 +17,7 @@ foreach(description IN LISTS descriptions)
   add_subdirectory(${name})
   target_link_libraries(lm_backends INTERFACE lm_${name})
 endforeach()
-foreach(folder IN ITEMS memory faulty framing exec)
+foreach(folder IN ITEMS memory faulty framing exec sql)
   add_subdirectory(${folder})
 endforeach()
 

@@ -5,10 +5,7 @@ if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
     connection/limits.cpp connection/tls_mariadb.cpp connection/tls_offer.cpp)
 elseif(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
   pkg_check_modules(mysql_client REQUIRED IMPORTED_TARGET mysqlclient)
-  set(client connection/client.cpp connection/client_mysql.cpp connection/library_version.cpp
-    connection/socket_bytes.cpp)
-  set_source_files_properties(connection/socket_bytes.cpp PROPERTIES
-    SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  set(client connection/client.cpp connection/client_mysql.cpp connection/library_version.cpp)
 else()
   message(FATAL_ERROR
     "LOCKMARK_MYSQL_CLIENT is '${LOCKMARK_MYSQL_CLIENT}'; expected mariadb or mysql")
@@ -16,20 +13,17 @@ endif()
 
 lockmark_library(lm_mysql OPTIMIZE O2
   SOURCES connection/answer.cpp ${client} connection/connection.cpp connection/errors.cpp
-    connection/tables.cpp connection/connector.cpp connection/killer.cpp locks/table_session.cpp
-    locks/bound_session.cpp locks/shedlock_sql.cpp locks/for_update.cpp locks/stock.cpp
+    connection/tables.cpp connection/killer.cpp connection/write_path.cpp connection/wait_limits.cpp
+    locks/table_session.cpp locks/shedlock_sql.cpp locks/for_update.cpp locks/stock.cpp
     locks/get_lock.cpp locks/optimistic.cpp locks/shedlock.cpp locks/unique_key.cpp
-    connection/write_path.cpp connection/wait_limits.cpp
   COLD_SOURCES admin.cpp connection/route.cpp connection/servers.cpp connection/settings.cpp
-    inspection/group.cpp inspection/inspector.cpp inspection/latency_causes.cpp
-    inspection/privileges.cpp inspection/quotas.cpp inspection/sampler.cpp
-    inspection/session_facts.cpp inspection/survey.cpp inspection/table_lifecycle.cpp
+    inspection/group.cpp inspection/inspector.cpp inspection/quotas.cpp inspection/sampler.cpp
+    inspection/server_facts.cpp inspection/survey.cpp inspection/table_lifecycle.cpp
     locks/preflight.cpp locks/table_driver.cpp
-  USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
+  USES lm_sql lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp
-    locks/shedlock_sql_test.cpp locks/options_test.cpp
-    connection/library_version_test.cpp ../sql/options_test.cpp
+    locks/shedlock_sql_test.cpp locks/options_test.cpp connection/library_version_test.cpp
   USES lm_mysql LABELS unit)
 target_link_libraries(lm_mysql PUBLIC lm_cluster_watch)
 set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
@@ -74,4 +68,4 @@ lockmark_fuzz(answer_fuzz SOURCES connection/answer_fuzz.cpp connection/answer.c
 lockmark_fuzz(result_fuzz
   SOURCES connection/result_fuzz.cpp ${fake_server} connection/connection.cpp connection/answer.cpp
     connection/errors.cpp ${client} connection/servers.cpp
-  USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)
+  USES lm_sql lm_tls lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)

@@ -4,6 +4,8 @@
 // data are the tables "<prefix>lockmark_<run>_<lock>". User locks are not replicated, so every
 // server behind the target's addresses is consulted. All reads go where the writes go, because a
 // replica behind a proxy has no markers and may lag.
+#include "drivers/sql/admin.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,26 +20,20 @@
 #include "drivers/mysql/inspection/sampler.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/inspection/table_lifecycle.hpp"
-#include "harness/api/server_admin.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
 namespace {
-
-// Listing and removing runs may take minutes, but connecting does not.
-constexpr duration admin_connect_timeout = std::chrono::seconds{5};
 
 // Load balancers close connections that stay idle.
 constexpr duration marker_keepalive = std::chrono::seconds{20};
 
 using tables_by_run = std::map<std::string, std::set<std::string>>;
 
-class mysql_admin final : public server_admin {
+class mysql_admin final : public sql::basic_admin<connection, route> {
  public:
   mysql_admin(loop& l, const driver_setup& setup)
-      : loop_(l),
-        run_(setup.run_names),
-        way_(read_servers(setup.target)),
+      : basic_admin(l, setup.run_names, read_servers(setup.target)),
         server_(l, way_),
         sampler_(l, way_.hosts(), run_.prefix),
         cluster_(l, sampler_.addresses(), sampler_, sampler::rules) {}
@@ -54,13 +50,6 @@ class mysql_admin final : public server_admin {
     };
     co_return co_await cluster_.inspect_with_connection(std::move(own), depth, deadline);
   }
-  task<void> note_data(time_point deadline) override;
-  task<removal> check_removal(time_point deadline) override {
-    if (!has_tables_) co_return removal::none;
-    co_await note_data(deadline);
-    co_return has_tables_ ? removal::none : removal::certain;
-  }
-  task<bool> negotiates_encryption(time_point deadline) override;
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point) override {
@@ -70,19 +59,16 @@ class mysql_admin final : public server_admin {
   }
 
  private:
-  std::string marker(std::string_view id) const { return literal(run_stem(run_.prefix, id)); }
+  std::string marker(std::string_view id) const { return literal(sql::run_stem(run_.prefix, id)); }
+  task<bool> has_tables(time_point deadline) override;
   task<void> find_servers(time_point deadline);
   task<tables_by_run> list_tables(connection& c, time_point deadline);
   task<bool> is_marked(std::string id, time_point deadline);
   task<bool> has_locked_rows(connection& c, std::string name, time_point deadline);
 
-  loop& loop_;
-  names run_;
-  route way_;
   inspector server_;             // its connection holds the marker
   std::uint64_t marked_at_ = 0;  // connection::logins() when the marker was taken
   time_point refresh_at_{};
-  bool has_tables_ = false;
   quota_watch quotas_;
   std::unique_ptr<survey> survey_;
   sampler sampler_;
@@ -125,29 +111,10 @@ task<void> mysql_admin::heartbeat(time_point deadline) {
   refresh_at_ = loop_.now() + marker_keepalive;
 }
 
-task<void> mysql_admin::note_data(time_point deadline) {
+task<bool> mysql_admin::has_tables(time_point deadline) {
   co_await server_.connect(deadline);
   const tables_by_run all = co_await list_tables(server_.link(), deadline);
-  has_tables_ = all.contains(run_.run);
-}
-
-task<bool> mysql_admin::negotiates_encryption(time_point deadline) {
-  constexpr unsigned tls_failed = 2026;  // CR_SSL_CONNECTION_ERROR
-  std::string why;
-  for (const endpoint& where : way_.hosts()) {
-    traffic uncounted;
-    connection c{loop_, uncounted};
-    const connect_failure failure = co_await c.connect(where, deadline);
-    if (failure.error == 0) {
-      const bool is_encrypted = c.encrypted();
-      c.quit();
-      co_return is_encrypted;
-    }
-    why = sentence(where, failure);
-    const bool lacks_tls = failure.error == connect_failure::no_tls || failure.error == tls_failed;
-    if (where.tls.on && lacks_tls) throw usage_error(why);
-  }
-  throw no_server(why);
+  co_return all.contains(run_.run);
 }
 
 task<void> mysql_admin::find_servers(time_point deadline) {
@@ -155,7 +122,8 @@ task<void> mysql_admin::find_servers(time_point deadline) {
   survey_.reset();
   auto found = std::make_unique<survey>(loop_, run_.prefix);
   const auto shares = std::ssize(way_.hosts()) + 1;  // as explore_all() divides its time
-  const time_point explored_by = std::min(deadline, loop_.now() + shares * admin_connect_timeout);
+  const time_point explored_by =
+      std::min(deadline, loop_.now() + shares * sql::admin_connect_timeout);
   co_await found->explore_all(way_.hosts(), explored_by);
   for (connection& c : found->servers()) {
     // MySQL caches UPDATE_TIME for a day by default.
@@ -181,7 +149,7 @@ task<tables_by_run> mysql_admin::list_tables(connection& c, time_point deadline)
   tables_by_run all;
   for (std::size_t i = 0; i < reply.rows(); ++i) {
     const row r = reply.at(i, 2);
-    const std::string id{run_of_table(prefix, r.text(0))};
+    const std::string id = run_of_table(prefix, r.text(0));
     if (!id.empty() && r.cell(1) == "BASE TABLE") all[id].emplace(r.text(0));
   }
   co_return all;

@@ -1,22 +1,17 @@
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 
 lockmark_library(lm_postgres OPTIMIZE O2
-  SOURCES connection/answer.cpp connection/wire_bytes.cpp connection/connection.cpp
-    connection/errors.cpp connection/tables.cpp connection/connector.cpp locks/lock_session.cpp
-    locks/bound_session.cpp locks/advisory.cpp locks/for_update.cpp locks/stock.cpp
-    locks/lease_row.cpp locks/unique_key.cpp
+  SOURCES connection/answer.cpp connection/connection.cpp connection/errors.cpp
+    connection/tables.cpp locks/lock_session.cpp locks/bound_session.cpp locks/advisory.cpp
+    locks/for_update.cpp locks/stock.cpp locks/lease_row.cpp locks/unique_key.cpp
   COLD_SOURCES admin.cpp connection/control_connection.cpp connection/login.cpp
     connection/login_parameters.cpp connection/route.cpp connection/servers.cpp
-    connection/settings.cpp inspection/cleanup.cpp inspection/preflight.cpp
-    inspection/proxy_checks.cpp inspection/sampler.cpp inspection/server_facts.cpp
-    inspection/session_facts.cpp locks/lock_driver.cpp
-  USES lm_tls lm_config fmt::fmt PkgConfig::libpq)
-# <linux/tcp.h> and <netinet/tcp.h> exclude each other.
-set_source_files_properties(connection/wire_bytes.cpp PROPERTIES
-  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+    connection/settings.cpp inspection/cleanup.cpp inspection/preflight.cpp inspection/sampler.cpp
+    inspection/server_facts.cpp locks/lock_driver.cpp
+  USES lm_sql lm_tls lm_config fmt::fmt PkgConfig::libpq)
 lockmark_test(postgres_test
   SOURCES connection/servers_test.cpp connection/tables_test.cpp connection/errors_test.cpp
-    locks/options_test.cpp ../sql/login_time_test.cpp ../sql/options_test.cpp
+    locks/options_test.cpp
   USES lm_postgres LABELS unit)
 target_link_libraries(lm_postgres PUBLIC lm_cluster_watch)
 set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
@@ -50,10 +45,10 @@ endforeach()
 
 lockmark_fuzz(reply_fuzz
   SOURCES connection/reply_fuzz.cpp ${fake_server} connection/connection.cpp connection/login.cpp
-    connection/answer.cpp connection/errors.cpp connection/servers.cpp connection/wire_bytes.cpp
+    connection/answer.cpp connection/errors.cpp connection/servers.cpp
     connection/login_parameters.cpp
-  USES lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
+  USES lm_sql lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
 lockmark_fuzz(postgres_names_fuzz SOURCES connection/postgres_names_fuzz.cpp connection/tables.cpp
-    connection/servers.cpp
+    connection/servers.cpp ../sql/tables.cpp
     connection/login_parameters.cpp connection/answer.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 128)

@@ -5,6 +5,8 @@
 // lock would leak, and an open transaction would occupy one of the pool's connections. There, and
 // if advisory locks are denied, the marker is a sequence that stores the time of the last
 // heartbeat. It is owned by the run's table, so it is dropped with the table.
+#include "drivers/sql/admin.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -15,27 +17,19 @@
 #include "drivers/postgres/connection/tables.hpp"
 #include "drivers/postgres/inspection/cleanup.hpp"
 #include "drivers/postgres/inspection/sampler.hpp"
-#include "harness/api/server_admin.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/base/session_override.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
-// Listing and removing runs may take minutes, but connecting does not.
-constexpr duration admin_connect_timeout = std::chrono::seconds{5};
-
 constexpr std::string_view server_time_ms = "(extract(epoch FROM now()) * 1000)::bigint";
 
-class postgres_admin final : public server_admin {
+class postgres_admin final : public sql::basic_admin<connection, route> {
  public:
   postgres_admin(loop& l, const driver_setup& setup)
-      : loop_(l),
-        run_(setup.run_names.run),
-        prefix_(setup.run_names.prefix),
-        way_(read_servers(setup.target)),
-        hello_{.application_name = fmt::format("{}{}", application_name_prefix, run_)},
+      : basic_admin(l, setup.run_names, read_servers(setup.target)),
+        hello_{.application_name = fmt::format("{}{}", application_name_prefix, run_.run)},
         control_(l, way_, &hello_),
         sampler_(l, way_.hosts(), setup.run_names),
         cluster_(l, sampler_.addresses(), sampler_, sampler::rules) {}
@@ -45,16 +39,6 @@ class postgres_admin final : public server_admin {
     const auto own = [this, deadline] { return sample_connection(control_.link(), deadline); };
     return cluster_.inspect_with_connection(own, depth, deadline);
   }
-  task<void> note_data(time_point deadline) override {
-    relations_by_run found = co_await find_relations(run_, deadline);
-    has_tables_ = !found[run_].tables.empty();
-  }
-  task<removal> check_removal(time_point deadline) override {
-    if (!has_tables_) co_return removal::none;
-    co_await note_data(deadline);
-    co_return has_tables_ ? removal::none : removal::certain;
-  }
-  task<bool> negotiates_encryption(time_point deadline) override;
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point deadline) override;
@@ -66,21 +50,23 @@ class postgres_admin final : public server_admin {
   };
   using relations_by_run = std::map<std::string, relations>;
 
+  task<bool> has_tables(time_point deadline) override {
+    relations_by_run found = co_await find_relations(run_.run, deadline);
+    co_return !found[run_.run].tables.empty();
+  }
   // The runs whose ids start with `id`.
   task<relations_by_run> find_relations(std::string id, time_point deadline);
   task<void> store_heartbeat(time_point deadline);
   task<bool> is_marker_held(std::string id, time_point deadline);
   task<stored_run> inspect_run(std::string id, const relations& found, time_point deadline);
 
-  std::int64_t marker_id(std::string_view id) const { return advisory_id(id, " marker", prefix_); }
+  std::int64_t marker_id(std::string_view id) const {
+    return advisory_id(id, " marker", run_.prefix);
+  }
   std::string heartbeat_sequence(std::string_view id) const {
-    return identifier(relation_name(prefix_, id, heartbeat_suffix));
+    return identifier(sql::relation_name(run_.prefix, id, heartbeat_suffix));
   }
 
-  loop& loop_;
-  std::string run_;
-  std::string prefix_;
-  route way_;
   greeting hello_;
   control_connection control_;
   sampler sampler_;
@@ -88,7 +74,6 @@ class postgres_admin final : public server_admin {
   bool holds_lock_ = false;
   bool lock_denied_ = false;
   bool has_sequence_ = false;
-  bool has_tables_ = false;
 };
 
 task<void> postgres_admin::heartbeat(time_point deadline) {
@@ -98,7 +83,8 @@ task<void> postgres_admin::heartbeat(time_point deadline) {
   co_await control_.connect(deadline);
   if (!c.is_pooled() && !lock_denied_) {
     const answer a = co_await c.query(
-        on_primary(fmt::format("SELECT pg_advisory_lock_shared({})", marker_id(run_))), deadline);
+        on_primary(fmt::format("SELECT pg_advisory_lock_shared({})", marker_id(run_.run))),
+        deadline);
     if (a.unknown) throw no_server(sentence(c.where(), "mark the run as in progress", a));
     holds_lock_ = a.done();
     lock_denied_ = !a.done();
@@ -107,11 +93,11 @@ task<void> postgres_admin::heartbeat(time_point deadline) {
 }
 
 task<void> postgres_admin::store_heartbeat(time_point deadline) {
-  const std::string sequence = heartbeat_sequence(run_);
+  const std::string sequence = heartbeat_sequence(run_.run);
   std::vector<std::string> statements;
   if (!has_sequence_) {
-    const relations_by_run found = co_await find_relations(run_, deadline);
-    const auto own = found.find(run_);
+    const relations_by_run found = co_await find_relations(run_.run, deadline);
+    const auto own = found.find(run_.run);
     if (own == found.end() || own->second.tables.empty()) co_return;  // nothing to protect
     statements.push_back(fmt::format("CREATE SEQUENCE IF NOT EXISTS {} OWNED BY {}.name", sequence,
                                      own->second.tables.front()));
@@ -124,29 +110,12 @@ task<void> postgres_admin::store_heartbeat(time_point deadline) {
   throw no_server(sentence(way_.at(), "mark the run as in progress", a));
 }
 
-task<bool> postgres_admin::negotiates_encryption(time_point deadline) {
-  std::string why;
-  for (const endpoint& where : way_.hosts()) {
-    traffic uncounted;
-    connection c{loop_, uncounted};
-    const connect_failure failure = co_await c.connect(where, deadline);
-    if (!failure.failed()) {
-      const bool is_encrypted = std::string_view(c.transport()) == session_fact::with_tls;
-      c.quit();
-      co_return is_encrypted;
-    }
-    why = sentence(where, failure);
-    if (failure.why == connect_failure::reason::tls) throw usage_error(why);
-  }
-  throw no_server(why);
-}
-
 task<postgres_admin::relations_by_run> postgres_admin::find_relations(std::string id,
                                                                       time_point deadline) {
-  const time_point connected_by = std::min(deadline, loop_.now() + admin_connect_timeout);
+  const time_point connected_by = std::min(deadline, loop_.now() + sql::admin_connect_timeout);
   co_await control_.connect(connected_by);
   // The comparison of names can use the catalog's index, and needs no escaping, unlike LIKE.
-  const std::string start = fmt::format("{}lockmark_{}", prefix_, id);
+  const std::string start = sql::run_stem(run_.prefix, id);
   std::string sql = fmt::format(
       "SELECT relname, relkind FROM pg_class WHERE relname BETWEEN {} AND {} "
       "AND relkind IN ('r', 'S') AND pg_table_is_visible(oid) AND pg_has_role(relowner, 'USAGE') "
@@ -156,7 +125,7 @@ task<postgres_admin::relations_by_run> postgres_admin::find_relations(std::strin
   relations_by_run found;
   for (std::size_t i = 0; i < a.rows(); ++i) {
     const row r = a.at(i, 2);
-    const auto parts = parse_relation_name(r.text(0), prefix_);
+    const auto parts = parse_relation_name(r.text(0), run_.prefix);
     if (!parts) continue;
     const bool is_heartbeat = parts->suffix == heartbeat_suffix;
     if (is_heartbeat && r.text(1) == "S") found[parts->run].has_heartbeat = true;
@@ -249,7 +218,7 @@ task<void> postgres_admin::close(time_point deadline) {
     if (holds_lock_ && !c.broken())
       co_await c.query(on_primary("SELECT pg_advisory_unlock_all()"), deadline);
     if (has_sequence_ && !c.broken()) {
-      co_await c.query("DROP SEQUENCE IF EXISTS " + heartbeat_sequence(run_), deadline);
+      co_await c.query("DROP SEQUENCE IF EXISTS " + heartbeat_sequence(run_.run), deadline);
     }
     c.quit();
   } catch (const no_server&) {

@@ -69,7 +69,7 @@ class pool {
     slot& s = idle_slot(client);
     s.borrowed = true;
     if (connector_.is_usable(s.link)) co_return &s.link;
-    const login_result login = co_await reconnect(s, limits);
+    const reached login = co_await reconnect(s, limits);
     if (!login.failed() && !limits.has_timed_out(loop_.now())) co_return &s.link;
     give_back(client, s.link);
     if (!login.failed()) co_return refusal::deadline;
@@ -110,8 +110,6 @@ class pool {
   }
 
  private:
-  using login_result = typename Connector::login_result;
-
   struct slot {
     slot(loop& l, traffic& sent) : link(l, sent) {}
 
@@ -160,21 +158,20 @@ class pool {
   task<void> log_in(std::uint32_t client, time_point deadline) {
     const time_point by = std::min(deadline, loop_.now() + who_.login_within);
     slot& s = *slots_of(client).emplace_back(std::make_unique<slot>(loop_, counters_));
-    const login_result login = co_await reconnect(s, by, login_kind::initial);
+    const reached login = co_await reconnect(s, by, login_kind::initial);
     if (login.failed()) throw no_server(login.why);
     if (who_.on_login) who_.on_login();
   }
 
-  task<login_result> reconnect(slot& s, call_limits limits,
-                               login_kind kind = login_kind::reconnect) {
+  task<reached> reconnect(slot& s, call_limits limits, login_kind kind = login_kind::reconnect) {
     s.link.drop();
     if (!s.last_failure.empty() && loop_.now() < s.retry_at) {
       const time_point deadline = limits.queue_until(loop_.now());
       co_await loop_.sleep_until(std::min(s.retry_at, deadline));
-      if (loop_.now() >= deadline) co_return login_result{.why = s.last_failure};
+      if (loop_.now() >= deadline) co_return reached{.why = s.last_failure};
     }
     if (s.was_connected) ++counters_.reconnects;
-    login_result login =
+    reached login =
         co_await connector_.connect(loop_, s.link, limits.connect_by(loop_.now()), kind);
     s.last_failure = login.why;
     if (login.failed()) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 
+#include "drivers/sql/text.hpp"
 #include "harness/api/server_work.hpp"
 
 namespace lockmark::sql {
@@ -20,7 +21,7 @@ struct wait_state {
 };
 
 // The number of the run's sessions in each state. Nothing if the server did not tell.
-using wait_sample = std::optional<std::map<std::string, std::uint64_t>>;
+using wait_sample = std::optional<variables>;
 
 inline constexpr duration wait_sample_timeout = std::chrono::seconds{2};
 
@@ -46,7 +47,7 @@ inline task<server_counters> sample_states(loop& l, std::span<const wait_state> 
       if (found == known.end()) continue;
       auto& [hits, sessions] = seen[{found->kind, found->name}];
       ++hits;
-      sessions += state.second;
+      sessions += whole_number(state.second).value_or(0);
     }
     fastest = std::min(fastest, l.now() - began);
     // The first query of a session also loads its catalog.

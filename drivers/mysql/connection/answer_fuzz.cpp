@@ -48,7 +48,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) return 0;
   const std::size_t columns = 1 + data[0] % 4;
   answer a;
-  a.asked = "SELECT 1";
+  a.statement = "SELECT 1";
   a.from = &somewhere;
   std::vector<const char*> cells;
   std::vector<unsigned long> lengths;

@@ -18,7 +18,7 @@
 #include "drivers/mysql/connection/client_state.hpp"
 #include "drivers/mysql/connection/library_version.hpp"
 #include "drivers/mysql/connection/limits.hpp"
-#include "drivers/mysql/connection/socket_bytes.hpp"
+#include "drivers/sql/socket_state.hpp"
 #include "harness/base/async/client_key.hpp"
 #include "harness/base/async/fd_watch.hpp"
 
@@ -233,8 +233,8 @@ int client::socket() const {
 }
 
 client::count client::bytes() const {
-  const socket_bytes carried = bytes_of(socket());
-  return {carried.in, carried.out};
+  const sql::socket_bytes carried = sql::bytes_through(socket());
+  return {carried.received, carried.sent};
 }
 
 }  // namespace lockmark::mysql

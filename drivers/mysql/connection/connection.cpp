@@ -1,15 +1,14 @@
 #include "drivers/mysql/connection/connection.hpp"
 
 #include <fmt/core.h>
-#include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <utility>
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/limits.hpp"
+#include "drivers/sql/socket_state.hpp"
 #include "harness/base/async/credentials.hpp"
 #include "harness/base/async/fd_watch.hpp"
 #include "harness/base/async/resolver.hpp"
@@ -42,7 +41,7 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   tag_.clear();
   row_wait_limit.reset();
   ++logins_;
-  std::string host = where.address.empty() ? where.host : where.address;
+  std::string host = host_to_resolve(where);
   const resolved_host found = co_await resolve_host(loop_, std::move(host), deadline);
   if (found.error) co_return connect_failure{connect_failure::unresolved, found.error.message()};
   const password_source& from = where.password_from;
@@ -142,7 +141,9 @@ void connection::resume_call(unsigned events) {
   events_ = 0;
   wanted_ = client_->go_on(events);
   settle();
-  if (phase_ != phase::finished && has_input()) events_ = socket_watch::readable;
+  if (phase_ != phase::finished && sql::has_input(client_->socket())) {
+    events_ = socket_watch::readable;
+  }
 }
 
 void connection::send(std::string sql) {
@@ -230,8 +231,8 @@ answer connection::take_now() {
     answer_.unknown = doubt::deadline;
   }
   phase_ = phase::idle;
-  answer_.asked = std::move(sql_);
-  if (!nonsense_.empty()) throw no_server(nonsense(answer_, nonsense_));
+  answer_.statement = std::move(sql_);
+  if (!nonsense_.empty()) answer_.refuse_invalid("MySQL", nonsense_);
   return std::move(answer_);
 }
 
@@ -246,18 +247,12 @@ task<answer> connection::query(std::string sql, time_point deadline) {
   co_return take_now();
 }
 
-// Whether bytes, or the end of the connection, can be read.
-bool connection::has_input() const {
-  char byte = 0;
-  return recv(client_->socket(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 ||
-         (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);
-}
-
 // Between two statements a server sends nothing unless it closes the connection.
 bool connection::broken() const {
   if (client_ == nullptr) return true;
   const bool is_quiet = (events_ & socket_watch::readable) == 0;
-  return !(is_quiet && loop_.now() < answered_at_ + recent_reply) && has_input();
+  return !(is_quiet && loop_.now() < answered_at_ + recent_reply) &&
+         sql::has_input(client_->socket());
 }
 
 unsigned long connection::id() const {

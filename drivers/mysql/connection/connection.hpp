@@ -29,7 +29,14 @@ struct connect_failure {
   unsigned error = 0;
   std::string text;
   bool awaits_password = false;  // refused, but a rotated password may still arrive
+
+  bool failed() const { return error != 0; }
 };
+
+// The name or address that connections to this server look up.
+inline std::string host_to_resolve(const endpoint& where) {
+  return where.address.empty() ? where.host : where.address;
+}
 
 class connection final : private socket_watch::listener {
  public:
@@ -92,7 +99,6 @@ class connection final : private socket_watch::listener {
   time_point retry_time() const;
   void stirred(unsigned events) override;
   void resume_call(unsigned events);
-  bool has_input() const;
   answer take_now();
   void settle();
   void fail();

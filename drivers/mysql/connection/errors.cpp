@@ -171,31 +171,4 @@ std::string cause_of(const answer& a) {
                      a.text);
 }
 
-std::string sentence(const endpoint& where, std::string_view doing, const answer& a) {
-  return fmt::format("{}: cannot {}: {}", where.shown(), doing, cause_of(a));
-}
-
-std::string nonsense(const answer& a, std::string_view what) {
-  return fmt::format("{}: sent an invalid MySQL reply to '{}': {}", a.from->shown(),
-                     quotable(a.asked), what);
-}
-
-void expect_row(const answer& a) {
-  if (!a.empty()) return;
-  throw no_server(fmt::format(
-      "{}: a key's row is missing from the run's table; another client may have deleted it",
-      a.from->shown()));
-}
-
-task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline) {
-  const connect_failure failure = co_await c.connect(where, deadline);
-  if (failure.error != 0) throw no_server(sentence(where, failure));
-}
-
-task<answer> must(connection& c, std::string doing, std::string sql, time_point deadline) {
-  answer a = co_await c.query(std::move(sql), deadline);
-  if (!a.done()) throw no_server(sentence(c.where(), doing, a));
-  co_return a;
-}
-
 }  // namespace lockmark::mysql

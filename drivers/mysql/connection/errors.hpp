@@ -51,19 +51,13 @@ std::string cause_of(const answer& a);
 // Causes of `unavailable` outcomes that are not errors of a statement.
 inline constexpr std::string_view read_only_cause = "the server is read-only (read_only is on)";
 
-// The reason that a statement failed: "<server>: cannot <doing>: ...". REQUIRES: !a.done().
-std::string sentence(const endpoint& where, std::string_view doing, const answer& a);
+// Whether a login failed because the target requires TLS and the server cannot provide it.
+inline bool lacks_required_tls(const endpoint& where, const connect_failure& failure) {
+  return where.tls.on && failure.error == connect_failure::no_tls;
+}
 
-// The answer is not one that a server gives: "<server>: answered '<asked>' with <what>".
-std::string nonsense(const answer& a, std::string_view what);
-
-// Throws no_server if the run's table lacks the row that was asked for.
-void expect_row(const answer& a);
-
-// Connects, or throws no_server with its sentence.
-task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline);
-
-// Runs a statement whose failure ends the run: throws no_server with its sentence.
-task<answer> must(connection& c, std::string doing, std::string sql, time_point deadline);
+using sql::connect_or_throw;
+using sql::must;
+using sql::sentence;
 
 }  // namespace lockmark::mysql

@@ -57,9 +57,7 @@ task<answer> killer::wait(connection& c, std::string sql, call_limits limits, se
     busy_ = false;
     if (!is_settled) {
       c.drop();
-      answer unknown;
-      unknown.unknown = doubt::deadline;
-      co_return unknown;
+      co_return sql::unanswered<answer>(doubt::deadline);
     }
   }
   co_return co_await c.take(limit);

@@ -6,7 +6,6 @@
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/write_path.hpp"
-#include "harness/base/backoff.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -68,17 +67,6 @@ std::vector<std::string> passing_row(const std::string& table) {
           fmt::format("DELETE FROM {} WHERE name={}", table, name), "COMMIT"};
 }
 
-route::route(servers all, std::string table)
-    : all_(std::move(all)),
-      table_(std::move(table)),
-      places_(all_.all_write ? all_.hosts.size() : std::size_t{1}) {
-  for (std::size_t i = 0; i < places_.size(); ++i) places_[i] = i;
-}
-
-const endpoint& route::at(std::uint32_t instance) const {
-  return all_.hosts[places_[instance % places_.size()]];
-}
-
 bool is_read_only(std::string_view value) {
   return value != "0" && value != "OFF";
 }
@@ -91,7 +79,7 @@ task<answer> ask_read_only(connection& c, time_point deadline) {
     reply = co_await c.query("SELECT @@global.read_only", deadline);
   }
   if (!reply.done() || read_only_reason(reply).empty()) co_return reply;
-  answer of_writer = co_await select_on_writer(c, reply.asked, deadline);
+  answer of_writer = co_await select_on_writer(c, reply.statement, deadline);
   if (of_writer.done() || of_writer.unknown) co_return of_writer;
   co_return reply;
 }
@@ -102,25 +90,12 @@ std::string read_only_reason(const answer& reply) {
   return values.cells() > 1 && is_read_only(values.text(1)) ? "innodb_read_only is on" : "";
 }
 
-task<reached> route::reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
-                           session_settings settings, sql::login_kind kind) {
-  const std::size_t first = place(instance);
-  const std::size_t count = all_.hosts.size();
-  reached all{.why = "", .for_good = true};
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::size_t which = (first + i) % count;
-    const duration share = login_time_.share(which, count - i, deadline - l.now(), kind);
-    const reached unfit = co_await try_one(c, all_.hosts[which], i > 0, settings, l.now() + share);
-    login_time_.record(which, !unfit.failed());
-    if (!unfit.failed()) {
-      place(instance) = which;
-      co_return unfit;
-    }
-    all.why += fmt::format("{}{}", all.failed() ? "; " : "", unfit.why);
-    all.for_good = all.for_good && unfit.for_good;
-    all.read_only = all.read_only || unfit.read_only;
-  }
-  co_return all;
+task<reached> route::reach(loop& l, connection& c, time_point deadline, session_settings settings,
+                           std::uint32_t instance, sql::login_kind kind) {
+  return try_hosts(l, instance, kind, deadline,
+                   [this, &c, settings](const endpoint& where, bool has_moved, time_point by) {
+                     return try_one(c, where, has_moved, settings, by);
+                   });
 }
 
 task<reached> start_session(connection& c, const endpoint& where, session_settings settings,
@@ -140,7 +115,7 @@ task<reached> route::try_one(connection& c, const endpoint& where, bool has_move
                              session_settings settings, time_point deadline) {
   reached unfit = co_await start_session(c, where, settings, deadline);
   if (unfit.failed()) co_return unfit;
-  if (all_.galera) {
+  if (galera_) {
     const answer ready = co_await c.query("SHOW STATUS LIKE 'wsrep_ready'", deadline);
     if (ready.unknown) {
       unfit = unusable(where, "check whether the server is writable", ready);
@@ -159,7 +134,7 @@ task<reached> route::try_one(connection& c, const endpoint& where, bool has_move
       unfit.read_only = true;
     }
   }
-  if (all_.galera && !unfit.failed()) {
+  if (galera_ && !unfit.failed()) {
     const std::string written = has_moved ? table_ : "";
     const answer caught_up = co_await catch_up(c, written, deadline);
     if (!caught_up.done())
@@ -169,21 +144,9 @@ task<reached> route::try_one(connection& c, const endpoint& where, bool has_move
   co_return unfit;
 }
 
-task<void> reach_or_throw(loop& l, connection& c, route& r, time_point deadline) {
-  const reached there = co_await r.reach(l, c, 0, deadline);
-  if (there.failed()) throw no_server(there.why);
-}
-
 task<void> reach_when_writable(loop& l, connection& c, route& r, time_point deadline) {
-  const time_point give_up_at = l.now() + (deadline - l.now()) / 2;
-  backoff delay;
-  while (true) {
-    const reached there = co_await r.reach(l, c, 0, deadline);
-    if (!there.failed()) co_return;
-    const time_point retry_at = l.now() + delay.next();
-    if (!there.read_only || retry_at >= give_up_at) throw no_server(there.why);
-    co_await l.sleep_until(retry_at);
-  }
+  return sql::connect_patiently(l, deadline,
+                                [&l, &c, &r, deadline] { return r.reach(l, c, deadline); });
 }
 
 }  // namespace lockmark::mysql

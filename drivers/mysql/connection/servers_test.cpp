@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "drivers/mysql/connection/route.hpp"
-#include "drivers/mysql/locks/table_driver.hpp"
+#include "drivers/mysql/inspection/server_facts.hpp"
 #include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {

@@ -6,13 +6,10 @@
 #include <cctype>
 #include <random>
 
-#include "harness/base/run_id.hpp"
-
 namespace lockmark::mysql {
 namespace {
 
-constexpr std::size_t longest_table_name = 64;    // of MySQL and MariaDB
-constexpr std::size_t rows_per_statement = 1000;  // far below the smallest max_allowed_packet
+constexpr std::size_t longest_table_name = 64;  // of MySQL and MariaDB
 
 // Of all locks with a table. The ShedLock adapter uses the same name as mysql/shedlock.
 constexpr std::string_view table_suffixes[] = {
@@ -20,36 +17,14 @@ constexpr std::string_view table_suffixes[] = {
     "shedlock",   "optimistic_version", "optimistic_update_time",
     "stock"};
 
-bool is_plain(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
-         std::string_view{"_-.:/{}"}.find(c) != std::string_view::npos;
-}
-
-std::vector<std::string> in_batches(const std::vector<std::string>& keys, const std::string& head,
-                                    const std::string& tail) {
-  std::vector<std::string> statements;
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (i % rows_per_statement == 0) {
-      if (i > 0) statements.back() += tail;
-      statements.push_back(head);
-    } else {
-      statements.back() += ',';
-    }
-    statements.back() += fmt::format("({})", keys[i]);
-  }
-  if (!statements.empty()) statements.back() += tail;
-  return statements;
-}
-
 }  // namespace
 
 // The meaning of a backslash depends on the server's sql_mode; that of hexadecimal digits does not.
 void make_literal(std::string_view text, std::string& out) {
-  if (std::ranges::all_of(text, [](char c) { return is_plain(c); })) {
+  if (sql::is_plain(text)) {
     out.assign(1, '\'').append(text);
   } else {
-    out = "X'";
-    for (const char c : text) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
+    out = "X'" + sql::hex_digits(text);
   }
   out += '\'';
 }
@@ -67,38 +42,25 @@ std::string identifier(std::string_view name) {
   return quoted + '`';
 }
 
-std::string run_stem(std::string_view prefix, std::string_view run) {
-  return fmt::format("{}lockmark_{}", prefix, run);
-}
-
-std::string_view run_of_table(std::string_view prefix, std::string_view name) {
-  const std::string start = run_stem(prefix, "");
-  if (!name.starts_with(start)) return {};
-  name.remove_prefix(start.size());
-  const std::size_t end = name.find('_');
-  if (end == name.npos || std::ranges::count(table_suffixes, name.substr(end + 1)) == 0) return {};
-  const std::string_view id = name.substr(0, end);
-  return is_run_id(id) ? id : std::string_view{};
+std::string run_of_table(std::string_view prefix, std::string_view name) {
+  const auto parts = sql::parse_relation_name(name, prefix, table_suffixes);
+  return parts ? parts->run : "";
 }
 
 std::string random_lock_name(std::string_view prefix) {
   std::random_device entropy;
   return literal(
-      run_stem(prefix, fmt::format("{:08x}{:08x}{:08x}", entropy(), entropy(), entropy())));
-}
-
-std::string owner_name(std::string_view instance, std::uint32_t client) {
-  return fmt::format("{}/{}", instance, client);
+      sql::run_stem(prefix, fmt::format("{:08x}{:08x}{:08x}", entropy(), entropy(), entropy())));
 }
 
 table::table(const names& run, layout how)
     : layout_(std::move(how)),
       prefix_(run.prefix),
-      stem_(run_stem(run.prefix, run.run)),
+      stem_(sql::run_stem(run.prefix, run.run)),
       bare_(shared() ? layout_.shared_table : fmt::format("{}_{}", stem_, layout_.suffix)),
       quoted_(identifier(bare_)),
       keys_(run.keys) {
-  const std::size_t fixed = run_stem("", run.run).size() + 1 + layout_.suffix.size();
+  const std::size_t fixed = sql::run_stem("", run.run).size() + 1 + layout_.suffix.size();
   if (fixed > longest_table_name || !std::ranges::all_of(run.run, [](char c) {
         return c == '_' || std::isalnum(static_cast<unsigned char>(c)) != 0;
       })) {
@@ -148,7 +110,7 @@ std::vector<std::string> table::create() const {
 
 std::vector<std::string> table::insert_rows(std::uint32_t from, std::uint32_t until) const {
   const std::string insert = fmt::format("INSERT IGNORE INTO {} (name) VALUES ", quoted_);
-  return in_batches(literals(from, until), insert, "");
+  return sql::in_batches(literals(from, until), insert, "");
 }
 
 // A large key space is selected by the common start of its names.
@@ -157,18 +119,18 @@ std::vector<std::string> table::select_keys() const {
     return {fmt::format("SELECT name FROM {} WHERE LEFT(name, {}) = {}", quoted_,
                         prefix_.size() + 1, literal(prefix_ + 'k'))};
   }
-  return in_batches(literals(0, static_cast<std::uint32_t>(keys_.size())),
-                    fmt::format("SELECT name FROM {} WHERE name IN (", quoted_), ")");
+  return sql::in_batches(literals(0, static_cast<std::uint32_t>(keys_.size())),
+                         fmt::format("SELECT name FROM {} WHERE name IN (", quoted_), ")");
 }
 
-// ShedLock writes a host name into locked_by, which never has the form of owner_name().
+// ShedLock writes a host name into locked_by, which never has the form of lockmark's owners.
 std::vector<std::string> table::delete_keys(const std::vector<std::uint32_t>& keys,
                                             const std::set<std::string>& kept) const {
   std::vector<std::string> ours;
   for (const std::uint32_t k : keys) ours.push_back(key(k));
   std::erase_if(ours, [&](const std::string& key) { return kept.contains(key); });
-  return in_batches(ours, fmt::format("DELETE FROM {} WHERE name IN (", quoted_),
-                    ") AND locked_by REGEXP '/[0-9]+$'");
+  return sql::in_batches(ours, fmt::format("DELETE FROM {} WHERE name IN (", quoted_),
+                         ") AND locked_by REGEXP '/[0-9]+$'");
 }
 
 }  // namespace lockmark::mysql

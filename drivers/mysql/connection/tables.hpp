@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/sql/tables.hpp"
 #include "harness/api/driver.hpp"
 
 namespace lockmark::mysql {
@@ -18,17 +19,11 @@ void make_literal(std::string_view text, std::string& out);
 // A name as a quoted SQL identifier.
 std::string identifier(std::string_view name);
 
-// "<prefix>lockmark_<run>", the start of the names of a run's tables and user locks.
-std::string run_stem(std::string_view prefix, std::string_view run);
-
 // The id of the run that created this table. Empty unless the name has exactly lockmark's form.
-std::string_view run_of_table(std::string_view prefix, std::string_view name);
+std::string run_of_table(std::string_view prefix, std::string_view name);
 
 // A user lock name that no other client uses, as a literal. It is shorter than a table's name.
 std::string random_lock_name(std::string_view prefix);
-
-// An owner as stored in rows: "<instance>/<client>".
-std::string owner_name(std::string_view instance, std::uint32_t client);
 
 // The statements that a lock runs on its table, besides SELECT and INSERT.
 struct row_access {

@@ -2,13 +2,12 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/inspection/table_lifecycle.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -24,11 +23,9 @@ constexpr const char* galera_query =
 // Empty if a node has a placeholder instead of an address.
 std::set<std::string> galera_members(std::string_view addresses) {
   std::set<std::string> members;
-  while (!addresses.empty()) {
-    const std::string_view one = addresses.substr(0, addresses.find(','));
+  for (const std::string_view one : split(addresses, ',')) {
     if (one.starts_with("AUTO") || one.starts_with("0.0.0.0")) return {};
     if (!one.empty()) members.emplace(one);  // an arbitrator has no address
-    addresses.remove_prefix(std::min(one.size() + 1, addresses.size()));
   }
   return members;
 }
@@ -37,13 +34,13 @@ std::set<std::string> galera_members(std::string_view addresses) {
 // size and configuration number, except at the moment when a node joins or leaves.
 group_view galera_view(const variables& status) {
   if (status.empty()) return {.missing_right = "allow SHOW GLOBAL STATUS"};
-  if (value_of(status, "wsrep_ready") != "ON") return {.read_only = "wsrep_ready is not ON"};
-  group_view group{.name = value_of(status, "wsrep_cluster_state_uuid"),
-                   .members = galera_members(value_of(status, "wsrep_incoming_addresses"))};
+  if (found_in(status, "wsrep_ready") != "ON") return {.read_only = "wsrep_ready is not ON"};
+  group_view group{.name = found_in(status, "wsrep_cluster_state_uuid"),
+                   .members = galera_members(found_in(status, "wsrep_incoming_addresses"))};
   if (!group.members.empty()) return group;
   const std::uint64_t size = number_of(status, "wsrep_cluster_size");
-  group.name += fmt::format(" {} {}", value_of(status, "wsrep_cluster_conf_id"), size);
-  if (size == 1) group.members.insert(value_of(status, "wsrep_gcomm_uuid"));
+  group.name += fmt::format(" {} {}", found_in(status, "wsrep_cluster_conf_id"), size);
+  if (size == 1) group.members.insert(found_in(status, "wsrep_gcomm_uuid"));
   return group;
 }
 

@@ -11,38 +11,20 @@ variables read_variables(const answer& reply) {
   return all;
 }
 
-std::string value_of(const variables& all, std::string_view name) {
-  const auto found = all.find(name);
-  return found == all.end() ? "" : found->second;
-}
-
-std::uint64_t number_of(const variables& all, std::string_view name) {
-  return whole_number(value_of(all, name)).value_or(0);
-}
-
 // Of several hosts, the writable one is inspected. A single host may be read-only for a moment.
-task<reached> inspector::reconnect(time_point deadline) {
-  if (!link_.broken()) co_return reached{};
-  link_.drop();
-  if (way_.hosts().size() > 1) co_return co_await way_.reach(loop_, link_, 0, deadline, settings_);
-  co_return co_await start_session(link_, way_.at(0), settings_, deadline);
-}
-
-task<void> inspector::connect(time_point deadline) {
-  const reached there = co_await reconnect(deadline);
-  if (there.failed()) throw no_server(there.why);
+task<reached> inspector::log_in(time_point deadline) {
+  if (way_.hosts().size() > 1) return way_.reach(loop_, link_, deadline, settings_);
+  return start_session(link_, way_.at(), settings_, deadline);
 }
 
 task<answer> inspector::query(std::string sql, time_point deadline) {
   const time_point limit = optional_deadline(loop_, deadline);
-  const reached there = co_await reconnect(limit);
+  const reached there = co_await try_connect(limit);
   if (!there.failed()) {
     answer reply = co_await link_.query(std::move(sql), limit);
     if (reply.done()) co_return reply;
   }
-  answer failed;
-  failed.unknown = doubt::connection_lost;
-  co_return failed;
+  co_return sql::unanswered<answer>(doubt::connection_lost);
 }
 
 task<variables> inspector::show(std::string sql, time_point deadline) {

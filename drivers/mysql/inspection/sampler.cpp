@@ -57,49 +57,32 @@ task<server_sample> sample_connection(loop& l, connection& c, time_point deadlin
 }
 
 sampler::sampler(loop& l, std::vector<endpoint> hosts, std::string prefix)
-    : loop_(l),
-      hosts_(std::move(hosts)),
+    : basic_sampler(l, std::move(hosts)),
       prefix_(std::move(prefix)),
-      claim_name_(random_lock_name(prefix_)),
-      pool_(l, [this](sample_request request) { return sample_once(std::move(request)); }) {}
+      claim_name_(random_lock_name(prefix_)) {}
 
-std::vector<host_port> sampler::addresses() const {
-  std::vector<host_port> all;
-  all.reserve(hosts_.size());
-  for (const endpoint& where : hosts_) all.push_back({where.host, where.port});
-  return all;
+void sampler::change_claim() {
+  claim_name_ = random_lock_name(prefix_);
 }
 
-task<server_sample> sampler::sample(sample_request request) {
-  return pool_.sample(std::move(request));
-}
-
-task<server_sample> sampler::sample_once(sample_request request) {
-  endpoint where = hosts_[request.host];
-  where.address = request.address;
-  std::list<visit> own;
-  visit& here = own.emplace_back(loop_, where);
+task<sampler::keep> sampler::examine(server_visit& here, server_sample& found,
+                                     sample_request request) {
   connection& c = here.link();
-  const reached there = co_await connect_and_begin(c, here.way.at(0), request.deadline);
-  server_sample found;
+  const reached there = co_await connect_and_begin(c, here.way.at(), request.deadline);
   found.failure = there.why;
   found.may_retry = !there.for_good;
-  if (there.failed()) co_return found;
+  if (there.failed()) co_return keep::no;
   const bool is_proxied = co_await identify_server(loop_, c, found, request.deadline);
-  if (!found.is_writable() || !c.connected()) co_return found;
+  if (!found.is_writable() || !c.connected()) co_return keep::no;
   if (!std::exchange(quotas_read_, true)) {
     const std::optional<hourly_quotas> quotas = co_await read_quotas(here.server, request.deadline);
     metered_ = quotas && !quotas->empty();
   }
   const bool holds_claim = co_await find_cluster(c, found, request);
-  if (is_proxied && request.in_survey) {
-    co_await pool_.keep(own);
-  } else if (holds_claim) {
-    holders_.splice(holders_.end(), own);
-  } else if (is_proxied && c.connected()) {
-    co_await c.query("ROLLBACK", request.deadline);
-  }
-  co_return found;
+  if (is_proxied && request.in_survey) co_return keep::for_transaction;
+  if (holds_claim) co_return keep::for_claim;
+  if (is_proxied && c.connected()) co_await c.query("ROLLBACK", request.deadline);
+  co_return keep::no;
 }
 
 // Fills in the cluster and its leader. True if the connection now holds the survey's claim.
@@ -109,7 +92,7 @@ task<bool> sampler::find_cluster(connection& c, server_sample& found, sample_req
   if (!front_ends_.contains(found.id)) found.cluster = found.id;
   bool holds = false;
   // A stall has closed the connections that held the earlier claims.
-  if (request.in_survey && !pool_.has_stalled()) holds = co_await claim(c, found, request.deadline);
+  if (request.in_survey && !has_stalled()) holds = co_await claim(c, found, request.deadline);
   if (front_ends_.empty()) found.leader = found.id;
   co_return holds;
 }
@@ -156,14 +139,6 @@ task<bool> sampler::claim(connection& c, server_sample& found, time_point deadli
     front_ends_.erase(found.id);
   }
   co_return holds;
-}
-
-// The server releases the old claim only when it notices the closed connection.
-task<void> sampler::end_survey() {
-  holders_.clear();
-  claims_.clear();
-  claim_name_ = random_lock_name(prefix_);
-  return pool_.end_survey();
 }
 
 }  // namespace lockmark::mysql

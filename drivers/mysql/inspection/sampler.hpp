@@ -1,21 +1,27 @@
-// Identifies the MySQL server that a new connection reaches; see drivers/cluster_watch.hpp.
+// Identifies the MySQL server that a new connection reaches; see drivers/sql/sampler.hpp.
 #pragma once
 
-#include <list>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "drivers/cluster_watch.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
-#include "drivers/sql/pool_walk.hpp"
+#include "drivers/sql/sampler.hpp"
 
 namespace lockmark::mysql {
 
 // Tells the id of the server that an open connection reaches, and whether it is writable.
 task<server_sample> sample_connection(loop& l, connection& c, time_point deadline);
 
-class sampler final : public server_sampler {
+struct server_visit {
+  server_visit(loop& l, const endpoint& where) : way(servers{.hosts = {where}}), server(l, way) {}
+  connection& link() { return server.link(); }
+
+  route way;
+  inspector server;
+};
+
+class sampler final : public sql::basic_sampler<endpoint, server_visit> {
  public:
   static constexpr cluster_rules rules{
       .clients = on_read_only::try_next_host,
@@ -26,33 +32,18 @@ class sampler final : public server_sampler {
 
   sampler(loop& l, std::vector<endpoint> hosts, std::string prefix);
 
-  task<server_sample> sample(sample_request request) override;
-  task<void> end_survey() override;
   // True if the account has an hourly quota.
   bool is_costly() const override { return metered_; }
 
-  std::vector<host_port> addresses() const;
-
  private:
-  struct visit {
-    visit(loop& l, const endpoint& where) : way(servers{.hosts = {where}}), server(l, way) {}
-    connection& link() { return server.link(); }
-    route way;
-    inspector server;
-  };
-
-  task<server_sample> sample_once(sample_request request);
+  task<keep> examine(server_visit& here, server_sample& found, sample_request request) override;
+  void change_claim() override;
   task<bool> find_cluster(connection& c, server_sample& found, sample_request request);
   task<void> find_group(connection& c, server_sample& found, time_point deadline);
   task<bool> claim(connection& c, server_sample& found, time_point deadline);
 
-  loop& loop_;
-  const std::vector<endpoint> hosts_;
   const std::string prefix_;
   std::string claim_name_;
-  lock_claims claims_;
-  sql::pool_walk<visit> pool_;
-  std::list<visit> holders_;          // of the claim, one on each server
   std::set<std::string> grouped_;     // ids of servers in a group of writers
   std::set<std::string> ungrouped_;   // ids of servers that are the only writer of their cluster
   std::set<std::string> front_ends_;  // ids of servers that share user locks, as TiDB's do

@@ -1,4 +1,4 @@
-// Creates a run's table on the server and removes it again.
+// Creates a run's table on the server and removes it again, and checks the privileges for that.
 #pragma once
 
 #include <optional>
@@ -43,6 +43,9 @@ class table_lifecycle {
   std::string created_on_;               // the server's host name and port; empty if unknown
   std::set<std::string> existing_rows_;  // literals of the keys that a shared table already had
 };
+
+// The GRANT statement with the privileges that a lock on this table needs.
+std::string grant_statement(const route& way, const table& rows);
 
 // Drops a table, given by its unquoted name. False if this server did not have it. Throws
 // no_server.

@@ -24,7 +24,6 @@
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/wait_limits.hpp"
-#include "drivers/mysql/locks/bound_session.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/options.hpp"
@@ -57,23 +56,26 @@ variant read_variant(const driver_setup& setup) {
 class for_update_session final : public bound_session, public row_session {
  public:
   for_update_session(const opening& o, variant how)
-      : bound_session(o), how_(how), sold_(o.who.clients) {}
+      : bound_session(o, sql::hold_scope::transaction), how_(how) {}
 
   row_session* rows() override { return this; }
-  task<outcome<std::uint64_t>> read(const request& r) override {
-    co_return sold_[r.client].at(r.key);
-  }
+  task<outcome<std::uint64_t>> read(const request& r) override { return read_sold(r); }
   task<outcome<nothing>> write(const request& r, std::uint64_t sold, std::uint64_t token) override;
 
  private:
-  task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
-  task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
+  task<answer> send_lock(const lock_call& call) override {
+    return how_.creates_rows ? lock_or_create_row(call.link, call.r) : lock_row(call.link, call.r);
+  }
+  bool is_grant(lock_call& call, const answer& locked) override;
+  task<outcome<grant>> recover(lock_call& call, answer& locked) override;
+  task<answer> send_unlock(connection& c, const request& r) override {
+    return c.query("COMMIT", reply_by(r));
+  }
+  outcome<nothing> judge_unlock(connection& c, const answer& a) override;
   task<answer> lock_row(connection& c, request r);
   task<answer> lock_or_create_row(connection& c, request r);
-  task<outcome<grant>> roll_back(connection& c, request r, answer locked);
 
   const variant how_;
-  std::vector<std::map<std::uint32_t, std::uint64_t>> sold_;  // by client and key
 };
 
 task<answer> for_update_session::lock_row(connection& c, request r) {
@@ -107,26 +109,22 @@ task<answer> for_update_session::lock_or_create_row(connection& c, request r) {
   co_return co_await lock_row(c, r);
 }
 
-task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned depth) {
-  if (depth > 0) co_return grant{};
-  task<answer> locking = how_.creates_rows ? lock_or_create_row(c, r) : lock_row(c, r);
-  answer a = co_await std::move(locking);
-  if (a.unknown) co_return in_doubt(a);
-  const bool skipped = how_.wait == patience::skip_locked && a.empty();
-  if (!a.done() || skipped) co_return co_await roll_back(c, r, std::move(a));
-  expect_row(a);
-  const row locked = a.at(0, how_.has_stock ? 2 : 1);
-  if (how_.has_stock) {
-    if (!r.joins) sold_[r.client].clear();
-    sold_[r.client][r.key] = locked.number(1);
-  }
-  if (!is_read_only(locked.text(0))) co_return grant{};
-  c.drop();
-  co_return unavailable(read_only_cause);
+bool for_update_session::is_grant(lock_call& call, const answer& locked) {
+  if (how_.wait == patience::skip_locked && locked.empty()) return false;
+  locked.expect_row();
+  const row values = locked.at(0, how_.has_stock ? 2 : 1);
+  if (how_.has_stock) call.sold = values.number(1);
+  return !is_read_only(values.text(0));
 }
 
-// `locked`: the SELECT ended with an error or without a row.
-task<outcome<grant>> for_update_session::roll_back(connection& c, request r, answer locked) {
+task<outcome<grant>> for_update_session::recover(lock_call& call, answer& locked) {
+  connection& c = call.link;
+  const request& r = call.r;
+  if (locked.unknown) co_return in_doubt(locked);
+  if (locked.done() && !locked.empty()) {
+    c.drop();
+    co_return unavailable(read_only_cause);
+  }
   const answer a = co_await c.query("ROLLBACK", reply_by(r));
   if (!a.done() || is_for_another_server(locked.error)) c.drop();
   const refusal kept_out = how_.wait == patience::yes ? refusal::deadline : refusal::busy;
@@ -161,8 +159,9 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, ans
 
 task<outcome<nothing>> for_update_session::write(const request& r, std::uint64_t sold,
                                                  std::uint64_t) {
-  connection* const c = holder_of(r);
-  if (c == nullptr) co_return refusal::unavailable;
+  const hold* const held = find(r);
+  if (held == nullptr) co_return refusal::unavailable;
+  connection* const c = held->link;
   const answer a = co_await c->query(
       sql::text_of(sql::stock_statement::write, rows_.name(), rows_.key(r.key), sold, 0),
       reply_by(r));
@@ -175,17 +174,15 @@ task<outcome<nothing>> for_update_session::write(const request& r, std::uint64_t
   co_return failed_write(*c, a);
 }
 
-task<outcome<nothing>> for_update_session::give(connection& c, request r, bool is_last) {
-  if (!is_last) co_return nothing{};
-  const answer a = co_await c.query("COMMIT", reply_by(r));
-  if (a.done()) co_return nothing{};
+outcome<nothing> for_update_session::judge_unlock(connection& c, const answer& a) {
+  if (a.done()) return nothing{};
   // A write on another member of the cluster has rolled back this transaction.
   if (!a.unknown && is_conflict(a)) {
     pool_.report_conflict(cause_of(a));
-    co_return refusal::not_owner;
+    return refusal::not_owner;
   }
   c.drop();  // ends the transaction, whatever became of the COMMIT
-  co_return in_doubt(a);
+  return in_doubt(a);
 }
 
 }  // namespace

@@ -17,7 +17,6 @@
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/wait_limits.hpp"
-#include "drivers/mysql/locks/bound_session.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"
 
@@ -26,13 +25,23 @@ namespace {
 
 class get_lock_session final : public bound_session {
  public:
-  using bound_session::bound_session;
+  explicit get_lock_session(const opening& o) : bound_session(o, sql::hold_scope::session) {}
 
  private:
-  task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
-  task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
+  task<answer> send_lock(const lock_call& call) override;
+  bool is_grant(lock_call&, const answer& a) override {
+    return has_lock(a) && !is_read_only(a.at(0).text(1));
+  }
+  task<outcome<grant>> recover(lock_call& call, answer& a) override;
+  task<answer> send_unlock(connection& c, const request& r) override;
+  outcome<nothing> judge_unlock(connection& c, const answer& a) override;
   outcome<grant> failed(connection& c, const answer& a) const;
-  task<answer> unlock(connection& c, request r);
+
+  // NULL means that GET_LOCK was killed, or for IS_USED_LOCK that the lock is free.
+  static bool has_lock(const answer& a) {
+    const row values = a.at(0, 2);
+    return values.cell(0) && values.number(0) == 1;
+  }
 
   // The name stays valid until the next call.
   std::string_view lock_name(const request& r) {
@@ -47,22 +56,28 @@ class get_lock_session final : public bound_session {
   std::string literal_;
 };
 
-task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
+task<answer> get_lock_session::send_lock(const lock_call& call) {
+  const request& r = call.r;
   const duration left = std::max(duration{}, r.deadline - loop_.now());
   const std::int64_t us = std::chrono::ceil<std::chrono::microseconds>(left).count();
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
-  const bool needs_limit = depth == 0 && seconds - left >= std::chrono::milliseconds{1};
+  const bool needs_limit = !call.is_held && seconds - left >= std::chrono::milliseconds{1};
   fmt::memory_buffer text;
   fmt::format_to(
       fmt::appender(text),
       FMT_COMPILE("SELECT {}GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
       needs_limit ? mysql_time_limit(left) : "", lock_name(r), us / 1'000'000, us % 1'000'000,
       seconds.count());
-  answer a = co_await killer_.wait(c, fmt::to_string(text), r);
+  return killer_.wait(call.link, fmt::to_string(text), r);
+}
+
+task<outcome<grant>> get_lock_session::recover(lock_call& call, answer& a) {
+  connection& c = call.link;
+  const request& r = call.r;
   const bool interrupted = a.error == error_number::interrupted ||
                            a.error == error_number::statement_timeout ||
                            a.error == error_number::execution_timeout;
-  if (interrupted && depth > 0) co_return refusal::deadline;
+  if (interrupted && call.is_held) co_return refusal::deadline;
   if (interrupted) {
     // GET_LOCK may have succeeded first. That is common under overload, when the first waiter is
     // always about to time out.
@@ -80,10 +95,9 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
     if (r.joins && why.refused(refusal::busy)) co_return refusal::deadlock;
     co_return why;
   }
-  const row said = a.at(0, 2);
-  if (!said.cell(0) || said.number(0) != 1) co_return refusal::deadline;  // NULL: killed, or free
-  if (!is_read_only(said.text(1))) co_return grant{};
-  const answer gone = co_await unlock(c, r);
+  if (!has_lock(a)) co_return refusal::deadline;
+  if (is_grant(call, a)) co_return grant{};
+  const answer gone = co_await send_unlock(c, r);
   c.drop();
   if (!gone.done()) co_return in_doubt(gone);
   co_return unavailable(read_only_cause);
@@ -101,20 +115,19 @@ outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
   }
 }
 
-task<answer> get_lock_session::unlock(connection& c, request r) {
+task<answer> get_lock_session::send_unlock(connection& c, const request& r) {
   fmt::memory_buffer text;
   fmt::format_to(fmt::appender(text), FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r));
   return c.query(fmt::to_string(text), reply_by(r));
 }
 
-task<outcome<nothing>> get_lock_session::give(connection& c, request r, bool /*is_last*/) {
-  const answer a = co_await unlock(c, r);
+outcome<nothing> get_lock_session::judge_unlock(connection& c, const answer& a) {
   if (!a.done()) {
     c.drop();  // the server frees it when it notices
-    co_return in_doubt(a);
+    return in_doubt(a);
   }
-  if (a.at(0, 1).cell(0) != "1") co_return refusal::not_owner;
-  co_return nothing{};
+  if (a.at(0, 1).cell(0) != "1") return refusal::not_owner;
+  return nothing{};
 }
 
 class get_lock_driver final : public table_driver {
@@ -133,14 +146,14 @@ class get_lock_driver final : public table_driver {
         throw usage_error(
             "mysql/get_lock: a lock name of {} characters is too long. {} allows {} characters, "
             "and the prefix and run id use {} of them",
-            longest_, value, limit, rows().stem().size() + 1);
+            longest_, value, limit, table_.stem().size() + 1);
       }
     }
     co_return said;
   }
 
  private:
-  const std::size_t longest_ = rows().stem().size() + 1 + rows().keys().longest_name().size();
+  const std::size_t longest_ = table_.stem().size() + 1 + table_.keys().longest_name().size();
 };
 
 }  // namespace

@@ -144,7 +144,7 @@ task<outcome<grant>> optimistic_session::acquire(request r) {
   const outcome<answer> read = co_await ask(r, std::move(sql), by_.reading);
   if (read.in_doubt()) co_return refusal::unavailable;
   if (!read.done()) co_return read.without_value<grant>();
-  expect_row(read.value());
+  read.value().expect_row();
   const row said = read.value().at(0, by_.cells);
   readings_[r.client][r.key] = reading{.marked = by_.as_read(said),
                                        .value = said.number(1),

@@ -11,9 +11,8 @@
 #include "drivers/mysql/inspection/quotas.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
+#include "drivers/sql/findings.hpp"
 #include "drivers/sql/options.hpp"
-#include "harness/base/process/descriptors.hpp"
-#include "harness/base/process/process.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -57,27 +56,14 @@ constexpr server_timeout server_timeouts[] = {
 };
 
 double seconds_of(const server_timeout& timeout, const variables& values) {
-  return std::strtod(value_of(values, timeout.name).c_str(), nullptr) * timeout.unit_seconds;
+  return std::strtod(found_in(values, timeout.name).c_str(), nullptr) * timeout.unit_seconds;
 }
 
-struct run_check {
+struct run_check : sql::findings {
   const endpoint& at;
   const route& way;
   const concerns about;
   const demand load;
-  variables said{};
-  std::vector<finding> found{};
-
-  // The value of a variable; 0 if this server does not have it.
-  std::uint64_t number(std::string_view name) const { return number_of(said, name); }
-
-  void stop(std::string sentence) { found.push_back({true, std::move(sentence)}); }
-  void remark(std::string sentence) { found.push_back({false, std::move(sentence)}); }
-  void unchecked(std::string_view what, std::string_view statement) {
-    found.push_back(
-        {.sentence = fmt::format("{}: could not check {}: allow {}", at.shown(), what, statement),
-         .unchecked = true});
-  }
 
   // Connections wanted by the process, and from the server that gets most of them.
   std::uint64_t wanted_here() const {
@@ -92,7 +78,6 @@ struct run_check {
   void look_at_quota(const hourly_quota& quota, const table& rows);
   void look_at_timeout(const server_timeout& timeout, const variables& configured);
   void look_at_balancer(std::size_t servers);
-  void look_at_descriptors();
   void look_at_isolation();
   void look_at_binary_log(const table& rows);
   void look_at_wait();
@@ -109,13 +94,12 @@ void run_check::look_at_connections(std::uint64_t used_by_account) {
     const std::uint64_t total = wanted + housekeeping_connections + used;
     if (limit == 0 || total < limit - limit / 10) continue;
     const bool full = total >= limit;
-    found.push_back(
-        {full,
-         fmt::format("{}: the run needs {} connections plus {} for housekeeping, which leaves {} "
-                     "for other clients ({}={}, {} in use). Raise {} or use fewer clients",
-                     at.shown(), wanted, housekeeping_connections, full ? 0 : limit - total, name,
-                     limit, used, name),
-         false, client_limit::of_server});
+    finding& shortage = warn(fmt::format(
+        "the run needs {} connections plus {} for housekeeping, which leaves {} for other clients "
+        "({}={}, {} in use). Raise {} or use fewer clients",
+        wanted, housekeeping_connections, full ? 0 : limit - total, name, limit, used, name));
+    shortage.fatal = full;
+    shortage.exceeds = client_limit::of_server;
   }
 }
 
@@ -134,15 +118,14 @@ void run_check::look_at_quota(const hourly_quota& quota, const table& rows) {
   if (quota.name == updates_per_hour && (rows.uses().updates || rows.uses().deletes)) {
     estimate += cycles;
   }
-  const std::string fact =
-      fmt::format("{}: user '{}' has {} {}", at.shown(), at.user, quota.name, quota.limit);
+  const std::string fact = fmt::format("user '{}' has {} {}", at.user, quota.name, quota.limit);
   if (estimate > quota.budget()) {
-    stop(
+    fail(
         fmt::format("{}. The run may need {} or more, and lockmark uses at most half of a quota: "
                     "reduce the load, or use an account without this limit",
                     fact, estimate));
   } else {
-    remark(fmt::format(
+    warn(fmt::format(
         "{}. The run stops when it has used half of this quota, but the server does not report how "
         "much is left this hour. If possible, use an account without this limit",
         fact));
@@ -157,12 +140,12 @@ void run_check::look_at_timeout(const server_timeout& timeout, const variables& 
   const auto too_short = [&](double limit) {
     return limit > 0 && (timeout.ends_holds ? limit <= needed : limit < needed);
   };
-  const double limit = seconds_of(timeout, said);
+  const double limit = seconds_of(timeout, values);
   if (!too_short(limit)) return;
   const bool overridden = !configured.empty() && !too_short(seconds_of(timeout, configured));
-  remark(fmt::format(
-      "{}: {} is {:g} s, and the job {} up to {:g} s. {} {}: raise {}", at.shown(), timeout.name,
-      limit, timeout.ends_holds ? "holds a lock for" : "waits for", needed,
+  warn(fmt::format(
+      "{} is {:g} s, and the job {} up to {:g} s. {} {}: raise {}", timeout.name, limit,
+      timeout.ends_holds ? "holds a lock for" : "waits for", needed,
       overridden ? "lockmark overrides it for its own sessions, but an application would"
                  : "lockmark could not override it, so clients will",
       timeout.ends_holds ? "lose the lock during the hold" : "stop waiting early", timeout.name));
@@ -171,108 +154,96 @@ void run_check::look_at_timeout(const server_timeout& timeout, const variables& 
 // The inspection of the cluster accepts Galera nodes, which share only their committed rows.
 void run_check::look_at_balancer(std::size_t servers) {
   if (!about.one_server) return;
-  remark(
-      fmt::format("{}: this address leads to at least {} different servers. This lock is local to "
+  warn(
+      fmt::format("this address leads to at least {} different servers. This lock is local to "
                   "one server, so clients of different servers can hold it at the same time: use "
                   "the address of a single writer",
-                  at.shown(), servers));
-}
-
-void run_check::look_at_descriptors() {
-  const auto shortage = descriptor_shortage("the run needs", wanted_here(), descriptor_limit());
-  if (!shortage) return;
-  stop(*shortage);
-  found.back().exceeds = client_limit::of_this_machine;
+                  servers));
 }
 
 void run_check::look_at_isolation() {
   if (!about.row_locks) return;
   for (const char* name : {"tx_isolation", "transaction_isolation"}) {
-    const auto level = said.find(name);
-    if (level == said.end() || level->second == "REPEATABLE-READ") continue;
-    remark(fmt::format(
-        "{}: {} is {}, so row locks behave differently than under the default, REPEATABLE-READ. "
+    const auto level = values.find(name);
+    if (level == values.end() || level->second == "REPEATABLE-READ") continue;
+    warn(fmt::format(
+        "{} is {}, so row locks behave differently than under the default, REPEATABLE-READ. "
         "For example, READ-COMMITTED does not lock gaps or non-matching rows",
-        at.shown(), name, level->second));
+        name, level->second));
     return;
   }
 }
 
 // Not fatal, because a filter may keep this database out of the log.
 void run_check::look_at_binary_log(const table& rows) {
-  if (value_of(said, "log_bin") != "ON" || value_of(said, "sql_log_bin") == "OFF" ||
-      value_of(said, "binlog_format") != "STATEMENT" ||
-      !(rows.uses().updates || rows.uses().deletes))
+  if (text("log_bin") != "ON" || text("sql_log_bin") == "OFF" ||
+      text("binlog_format") != "STATEMENT" || !(rows.uses().updates || rows.uses().deletes))
     return;
   std::string level = rows.isolation();
   for (const char* name : {"tx_isolation", "transaction_isolation"}) {
-    if (level.empty()) level = value_of(said, name);
+    if (level.empty()) level = text(name);
   }
   if (!sql::isolation_as_in_jobs(level).starts_with("read_")) return;
-  remark(fmt::format(
-      "{}: with binlog_format=STATEMENT, the server refuses every logged write at the level {} "
+  warn(fmt::format(
+      "with binlog_format=STATEMENT, the server refuses every logged write at the level {} "
       "(error 1665). Use repeatable_read, or a server with binlog_format MIXED or ROW",
-      at.shown(), sql::isolation_as_in_jobs(level)));
+      sql::isolation_as_in_jobs(level)));
 }
 
 void run_check::look_at_wait() {
   std::chrono::seconds limit = row_wait_limit(load.wait);
-  const bool is_mysql = said.contains("max_execution_time");
+  const bool is_mysql = values.contains("max_execution_time");
   if (is_mysql) limit = std::max(limit, shortest_mysql_row_wait);
   if (!about.waits_in_write || limit <= load.wait) return;
-  remark(fmt::format(
-      "{}: the server limits an UPDATE's wait for its row in whole seconds, so it uses {} s "
+  warn(fmt::format(
+      "the server limits an UPDATE's wait for its row in whole seconds, so it uses {} s "
       "instead of the job's wait. An UPDATE that succeeds after the wait counts as a late grant",
-      at.shown(), limit.count()));
+      limit.count()));
 }
 
 void run_check::look_at_other_servers() {
   if (way.all_write() && about.one_server) {
-    remark(
-        fmt::format("{}: Galera does not replicate this lock, so with writers=all, clients of "
-                    "different nodes can hold it at the same time",
-                    at.shown()));
+    warn(
+        "Galera does not replicate this lock, so with writers=all, clients of "
+        "different nodes can hold it at the same time");
   }
-  if (!said.contains("Threads_connected")) return;  // the status is unknown
+  if (!values.contains("Threads_connected")) return;  // the status is unknown
   const std::uint64_t members = number("wsrep_cluster_size");
   if (way.galera() && members < way.hosts().size()) {
-    remark(fmt::format("{}: the Galera cluster has only {} of the {} nodes listed in the target",
-                       at.shown(), members, way.hosts().size()));
+    warn(fmt::format("the Galera cluster has only {} of the {} nodes listed in the target", members,
+                     way.hosts().size()));
   }
   if (way.galera() || way.hosts().size() == 1) return;
-  const auto group = said.find("group_replication_group_name");
-  if (group != said.end() && !group->second.empty()) return;
+  if (!text("group_replication_group_name").empty()) return;
   for (const char* name : {"Rpl_semi_sync_master_status", "Rpl_semi_sync_source_status"}) {
-    const auto on = said.find(name);
-    if (on != said.end() && on->second == "ON") return;
+    if (text(name) == "ON") return;
   }
-  remark(fmt::format(
-      "{}: replication is asynchronous, so a failover can lose locks and writes that have not "
-      "reached a replica",
-      at.shown()));
+  warn(
+      "replication is asynchronous, so a failover can lose locks and writes that have not "
+      "reached a replica");
 }
 
 // Reads the server's settings and limits. True if the account has an hourly quota.
 task<bool> check_limits(run_check& now, inspector& server, const table& rows, time_point deadline) {
-  now.said = co_await server.show(std::string{variables_query}, deadline);
-  if (now.said.empty()) now.unchecked("timeouts and connection limits", "SHOW VARIABLES");
+  now.values = co_await server.show(std::string{variables_query}, deadline);
+  if (now.values.empty()) now.skip("timeouts and connection limits", "allow SHOW VARIABLES");
   variables status = co_await server.show(std::string{status_query}, deadline);
-  if (status.empty()) now.unchecked("open connections and replication", "SHOW GLOBAL STATUS");
+  if (status.empty()) now.skip("open connections and replication", "allow SHOW GLOBAL STATUS");
   if (rows.exists() && status.contains("Innodb_row_lock_waits") &&
       !status.contains("Innodb_deadlocks")) {
     const answer metric = co_await server.query(deadlocks_query, deadline);
-    if (metric.empty()) now.unchecked("for deadlocks", "INNODB_METRICS with GRANT PROCESS");
+    if (metric.empty()) now.skip("for deadlocks", "allow INNODB_METRICS with GRANT PROCESS");
   }
-  now.said.merge(status);
+  now.values.merge(status);
   answer open;
   if (now.number("max_user_connections") > 0) {
     open = co_await server.query(std::string{account_connections_query}, deadline);
-    if (open.empty()) now.unchecked("the account's connections", "information_schema.PROCESSLIST");
+    if (open.empty()) now.skip("the account's connections", "allow information_schema.PROCESSLIST");
   }
   now.look_at_connections(whole_number(open.scalar()).value_or(0));
   const std::optional<hourly_quotas> quotas = co_await read_quotas(server, deadline);
   if (!quotas) {
-    now.unchecked("the account's hourly quotas", "SHOW CREATE USER");
+    now.skip("the account's hourly quotas", "allow SHOW CREATE USER");
     co_return false;
   }
   for (const hourly_quota& quota : *quotas) now.look_at_quota(quota, rows);
@@ -299,10 +270,10 @@ task<void> check_user_lock_path(loop& l, run_check& now, const table& rows, unsi
     if (!locker.done() || locker.empty()) co_return;
     const std::string_view granted_by = locker.at(0, 2).cell(1).value_or("");
     if (granted_by == writer.scalar()) continue;
-    now.stop(fmt::format(
-        "{}: a proxy sends SELECT GET_LOCK to {}, but writes to {}. A user lock is local to one "
+    now.fail(fmt::format(
+        "a proxy sends SELECT GET_LOCK to {}, but writes to {}. A user lock is local to one "
         "server, so route GET_LOCK and RELEASE_LOCK to the primary, or use a lock with a table",
-        now.at.shown(), quotable(granted_by), quotable(writer.scalar())));
+        quotable(granted_by), quotable(writer.scalar())));
     co_return;
   }
 }
@@ -313,16 +284,17 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
                                time_point deadline) {
   inspector server{l, way, {.override_timeouts = false}};
   co_await server.connect(deadline);
-  run_check now{.at = server.link().where(), .way = way, .about = about, .load = load};
+  const endpoint& at = server.link().where();
+  run_check now{{.server = at.shown()}, at, way, about, load};
   co_await server.stay_on_writer(deadline);
   const bool metered = co_await check_limits(now, server, rows, deadline);
   server.link().quit();
-  now.look_at_descriptors();
+  now.check_descriptors(now.wanted_here());
   if (rows.isolation().empty()) now.look_at_isolation();
   now.look_at_binary_log(rows);
   now.look_at_wait();
   now.look_at_other_servers();
-  if (about.one_server && !now.said.empty()) {
+  if (about.one_server && !now.values.empty()) {
     inspector like_a_client{l, way, settings_for(rows)};
     co_await like_a_client.stay_on_writer(deadline);
     const variables configured =
@@ -339,7 +311,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
     result.balanced = behind.servers().size() > 1;
     if (result.balanced) now.look_at_balancer(behind.servers().size());
     if (there.failed() || !behind.conclusive()) {
-      now.unchecked("whether the address leads to several servers", "GET_LOCK");
+      now.skip("whether the address leads to several servers", "allow GET_LOCK");
     }
   }
   result.findings = std::move(now.found);

@@ -41,7 +41,9 @@ class shedlock_session final : public table_session {
   task<outcome<nothing>> release(request r) override;
 
  private:
-  shedlock_lock lock(request r) const { return {rows_.name(), rows_.key(r.key), owner(r)}; }
+  shedlock_lock lock(request r) const {
+    return {rows_.name(), rows_.key(r.key), literal(owner(r))};
+  }
   shedlock_times times(request r) const;
   task<outcome<grant>> hold(request r, std::string sql, std::string_view doing);
 

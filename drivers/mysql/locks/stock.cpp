@@ -10,7 +10,6 @@ namespace {
 
 class stock_session : public table_session {
  public:
-  using connection_type = connection;
   using table_session::table_session;
 
  protected:
@@ -26,7 +25,7 @@ class stock_session : public table_session {
     }
     if (!a.done()) co_return failed_write(c, a).without_value<std::uint64_t>();
     if (step.what != sql::stock_statement::read) co_return a.affected;
-    expect_row(a);
+    a.expect_row();
     co_return a.at(0, 1).number(0);
   }
 };

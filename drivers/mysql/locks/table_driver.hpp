@@ -2,12 +2,11 @@
 // counters. A lock adds its sessions.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string>
 
 #include "drivers/mysql/inspection/table_lifecycle.hpp"
 #include "drivers/mysql/locks/table_session.hpp"
+#include "drivers/sql/driver.hpp"
 
 namespace lockmark::mysql {
 
@@ -25,10 +24,8 @@ struct concerns {
   bool limits_selects = false;       // each waiting SELECT has a time limit
 };
 
-class table_driver : public driver {
+class table_driver : public sql::basic_driver<table_session> {
  public:
-  using maker = std::function<std::unique_ptr<table_session>(const opening&)>;
-
   // `make` makes the sessions. Throws usage_error for impossible targets or names.
   table_driver(const driver_setup& setup, layout how, concerns about, maker make);
 
@@ -41,29 +38,21 @@ class table_driver : public driver {
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;
   std::vector<std::string> permissions() const override;
   task<void> wipe(loop& l, time_point deadline) override;
-  task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
-  std::uint64_t connections(const demand& load) const override {
-    return std::uint64_t{load.instances} * load.client_connections();
-  }
   task<server_counters> counters(loop& l, time_point deadline) override;
   task<server_counters> sample_waits(loop& l, sample_pause pause) override;
   task<std::vector<std::uint64_t>> commits(loop& l, time_point deadline) override;
   task<stock_totals> count_stock(loop& l, time_point deadline) override;
 
- protected:
-  const table& rows() const { return table_; }
-
  private:
+  connector connector_for(const instance& who) override {
+    return {way_, who.number, settings_for(table_)};
+  }
   task<description> describe(loop& l, time_point deadline, bool must_connect = false);
 
-  table table_;
-  std::unique_ptr<route> way_;  // shared by all sessions
+  route way_;  // shared by all sessions
   table_lifecycle lifecycle_;
   std::uint64_t sampling_queries_ = 0;  // the server counts them, but they are not the load
   concerns concerns_;
-  maker make_;
-  std::uint64_t stock_;
-  std::string first_server_id_;  // as prepare() found it; empty if unknown
 };
 
 // Adds the columns of the stock if the job writes (stock.cpp).
@@ -77,9 +66,5 @@ struct preflight_result {
 // Problems that would spoil a run, found in the server's own reports (preflight.cpp).
 task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
                                time_point deadline);
-
-// Describes in a few words when commits are synced, from the "server.NAME" settings. Empty if the
-// server did not report them.
-std::string durability_of(const description& said);
 
 }  // namespace lockmark::mysql

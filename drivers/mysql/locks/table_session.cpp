@@ -1,47 +1,17 @@
 #include "drivers/mysql/locks/table_session.hpp"
 
-#include "drivers/mysql/connection/errors.hpp"
-
 namespace lockmark::mysql {
 
-table_session::table_session(const opening& o)
-    : loop_(o.l),
-      rows_(o.rows),
-      id_(o.who.id),
-      pool_(o.l, connector{o.way, o.who, settings_for(o.rows)}, o.who) {
-  if (o.who.work != work_pool::other) return;
-  instance for_work = o.who;
-  for_work.on_login = nullptr;
-  work_pool_.emplace(o.l, connector{o.way, o.who}, for_work);
-}
-
-task<void> table_session::connect(time_point deadline) {
-  co_await pool_.fill(deadline);
-  if (work_pool_) co_await work_pool_->fill(deadline);
-}
-
-task<outcome<nothing>> table_session::work(request r) {
-  const outcome<answer> end =
-      co_await ask(work_pool_ ? *work_pool_ : pool_, r, "SELECT 1", "run a query inside the lock");
-  if (!end.done()) co_return end.without_value<nothing>();
-  co_return nothing{};
-}
-
-std::string table_session::server() const {
-  const endpoint& at = pool_.connector().current_server();
-  return to_string(host_port{at.host, at.port});
-}
-
-traffic table_session::sent() const {
-  traffic all = pool_.sent();
-  if (work_pool_) all += work_pool_->sent();
-  return all;
-}
-
-task<void> table_session::close() {
-  pool_.quit();
-  if (work_pool_) work_pool_->quit();
-  co_return;
+task<reached> connector::connect(loop& l, connection& link, time_point deadline,
+                                 sql::login_kind kind) const {
+  reached login = co_await route_.reach(l, link, deadline, settings_, instance_, kind);
+  if (login.failed() || killer_ == nullptr) co_return login;
+  co_await killer_->tag(link, deadline);
+  // A proxy may reject the tag by closing the connection.
+  if (!link.connected()) {
+    login = co_await route_.reach(l, link, deadline, settings_, instance_, kind);
+  }
+  co_return login;
 }
 
 refusal table_session::unavailable(std::string_view cause) const {
@@ -54,23 +24,17 @@ doubt table_session::in_doubt(const answer& failed) const {
   return failed.unknown.value_or(doubt::connection_lost);
 }
 
-task<outcome<answer>> table_session::ask(sql::pool<connector>& from, request r, std::string sql,
-                                         std::string_view doing) {
-  const outcome<connection*> lent = co_await from.borrow(r.client, r);
-  if (!lent.done()) co_return lent.without_value<answer>();
-  connection& c = *lent.value();
-  answer a = co_await c.query(std::move(sql), reply_by(r));
-  if (is_for_another_server(a.error)) c.drop();
-  from.give_back(r.client, c);
-  if (a.unknown) co_return in_doubt(a);
-  if (a.done() || a.error == error_number::duplicate_key) co_return a;
-  if (is_permanent(a.error)) throw no_server(sentence(c.where(), doing, a));
-  if (is_conflict(a)) {
-    pool_.report_conflict(cause_of(a));
-    co_return refusal::busy;
+outcome<nothing> table_session::judge_error(const connection& c, const answer& failed,
+                                            std::string_view doing) const {
+  if (failed.unknown) return in_doubt(failed);
+  if (failed.error == error_number::duplicate_key) return nothing{};
+  if (is_permanent(failed.error)) throw no_server(sentence(c.where(), doing, failed));
+  if (is_conflict(failed)) {
+    pool_.report_conflict(cause_of(failed));
+    return refusal::busy;
   }
-  if (a.error == error_number::error_during_commit) co_return in_doubt(a);
-  co_return unavailable(cause_of(a));
+  if (failed.error == error_number::error_during_commit) return in_doubt(failed);
+  return unavailable(cause_of(failed));
 }
 
 task<outcome<nothing>> table_session::change(request r, std::string sql, std::string_view doing,
@@ -88,16 +52,11 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
 }
 
 outcome<nothing> table_session::failed_write(connection& c, const answer& failed) const {
-  if (failed.unknown) return in_doubt(failed);
   if (failed.error == error_number::lock_wait_timeout) return refusal::deadline;
-  if (is_conflict(failed)) {
-    pool_.report_conflict(cause_of(failed));
-    return refusal::conflict;
-  }
-  if (is_permanent(failed.error)) throw no_server(sentence(c.where(), "update the stock", failed));
-  if (is_for_another_server(failed.error)) c.drop();
-  if (failed.error == error_number::error_during_commit) return in_doubt(failed);
-  return unavailable(cause_of(failed));
+  if (connector::needs_reconnect(failed)) c.drop();
+  const outcome<nothing> end = judge_error(c, failed, "update the stock");
+  if (end.done()) return unavailable(cause_of(failed));
+  return end.refused(refusal::busy) ? refusal::conflict : end;
 }
 
 }  // namespace lockmark::mysql

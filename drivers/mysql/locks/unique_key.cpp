@@ -25,8 +25,6 @@
 // slow holder, counted from the first acquisition. Autocommit is on.
 #include <fmt/core.h>
 
-#include <atomic>
-
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
 #include "drivers/mysql/mysql.hpp"
@@ -37,35 +35,17 @@
 namespace lockmark::mysql {
 namespace {
 
-class unique_key_session : public table_session {
+class unique_key_session : public sql::swept_session<table_session> {
  public:
-  // `swept` is set while a session runs the process's sweeper.
-  unique_key_session(const opening& o, std::optional<duration> sweep, std::atomic_flag& swept)
-      : table_session(o), sweep_(sweep) {
-    if (sweep_ && !swept.test_and_set()) {
-      const std::string statement =
-          fmt::format("DELETE FROM {} WHERE taken_at < UTC_TIMESTAMP(6) - INTERVAL {} MICROSECOND",
-                      o.rows.name(), *sweep_ / std::chrono::microseconds{1});
-      sweeper_.emplace(o.l, connector{o.way, o.who}, statement, *sweep_, swept);
-    }
-  }
-
-  task<void> connect(time_point deadline) override {
-    co_await table_session::connect(deadline);
-    if (sweeper_) sweeper_->start();
-  }
+  unique_key_session(const opening& o, sql::sweep_plan& plan)
+      : swept_session(
+            o, plan,
+            fmt::format(
+                "DELETE FROM {} WHERE taken_at < UTC_TIMESTAMP(6) - INTERVAL {} MICROSECOND",
+                o.rows.name(), plan.age_us())) {}
 
   task<outcome<grant>> acquire(request r) override;
   task<outcome<nothing>> release(request r) override;
-  task<void> close() override {
-    if (sweeper_) co_await sweeper_->stop();
-    co_await table_session::close();
-  }
-  traffic sent() const override {
-    traffic all = table_session::sent();
-    if (sweeper_) all += sweeper_->sent();
-    return all;
-  }
 
  private:
   virtual std::string insert(request r) const {
@@ -74,9 +54,6 @@ class unique_key_session : public table_session {
   }
   // The key has a row already.
   virtual task<outcome<grant>> enter_again(request) { co_return refusal::busy; }
-
-  const std::optional<duration> sweep_;
-  std::optional<sql::sweeper<connector>> sweeper_;
 };
 
 task<outcome<grant>> unique_key_session::acquire(request r) {
@@ -86,7 +63,7 @@ task<outcome<grant>> unique_key_session::acquire(request r) {
   if (!end.done()) co_return end.without_value<grant>();
   if (end.value().error == error_number::duplicate_key)
     co_return co_await enter_again(r.follow_up());
-  co_return grant{.valid_until = sweep_ ? asked + *sweep_ : time_point::max()};
+  co_return grant_since(asked);
 }
 
 task<outcome<nothing>> unique_key_session::release(request r) {
@@ -101,12 +78,12 @@ class reentrant_session final : public unique_key_session {
 
  private:
   std::string mine(request r) const {
-    return fmt::format("{} AND owner={}", rows_.where(r.key), owner(r));
+    return fmt::format("{} AND owner={}", rows_.where(r.key), literal(owner(r)));
   }
   std::string insert(request r) const override {
     return fmt::format(
         "INSERT INTO {} (name, owner, depth, taken_at) VALUES ({}, {}, 1, UTC_TIMESTAMP(6))",
-        rows_.name(), rows_.key(r.key), owner(r));
+        rows_.name(), rows_.key(r.key), literal(owner(r)));
   }
   task<outcome<grant>> enter_again(request r) override;
 };
@@ -131,22 +108,12 @@ task<outcome<nothing>> reentrant_session::release(request r) {
 
 template <class Session>
 std::unique_ptr<driver> make_swept(const driver_setup& setup, layout how) {
-  const auto sweep = sql::read_sweep(setup.options.at("sweep"));
   how.uses.deletes = true;
-  const auto swept = std::make_shared<std::atomic_flag>();  // set: a session runs the sweeper
+  const auto plan = std::make_shared<sql::sweep_plan>(setup.options);
   return std::make_unique<table_driver>(
       setup, std::move(how), concerns{},
-      [sweep, swept](const opening& o) { return std::make_unique<Session>(o, sweep, *swept); });
+      [plan](const opening& o) { return std::make_unique<Session>(o, *plan); });
 }
-
-constexpr lock_option sweep_option{
-    .name = "sweep",
-    .values = "a duration such as 30s or 500ms; off",
-    .preset = "30s",
-    .help =
-        "the age at which a background task deletes a lock's row, even if the lock is still held",
-    .accepts = sql::accepts_sweep,
-    .timing = option_timing::sweeps};
 
 }  // namespace
 
@@ -163,7 +130,7 @@ lock_kind unique_key() {
       .topologies = every_topology,
       .algorithm = "INSERT, DELETE, a scheduled DELETE of old rows",
       .cost = {2, 2},
-      .options = {sweep_option,
+      .options = {sql::sweep_option,
                   {.name = "key",
                    .values = "primary, secondary",
                    .preset = "primary",
@@ -193,7 +160,7 @@ lock_kind unique_key_reentrant() {
       .topologies = every_topology,
       .algorithm = "INSERT or UPDATE of a count, DELETE, a scheduled DELETE of old rows",
       .cost = {2, 2},
-      .options = {sweep_option},
+      .options = {sql::sweep_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_swept<reentrant_session>(
             setup, {.suffix = "unique_key_reentrant",

@@ -4,11 +4,9 @@
 #include <libpq-fe.h>
 #include <sys/socket.h>
 
-#include <cerrno>
 #include <utility>
 
-#include "drivers/postgres/connection/errors.hpp"
-#include "drivers/postgres/connection/wire_bytes.hpp"
+#include "drivers/sql/socket_state.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -110,7 +108,7 @@ task<answer> connection::batch(std::span<const std::string> statements,
     note_sent(PQsendPrepare(handle_, s->name.c_str(), s->sql.c_str(), 0, nullptr) != 0, s->sql);
   }
   finish_sending();
-  co_return co_await take(deadline);
+  co_return co_await reply(deadline);
 }
 
 task<answer> connection::query(std::string sql, time_point deadline) {
@@ -118,7 +116,7 @@ task<answer> connection::query(std::string sql, time_point deadline) {
   send_text(sql);
   answer_.own_asked(std::move(sql));
   finish_sending();
-  co_return co_await take(deadline);
+  co_return co_await reply(deadline);
 }
 
 void connection::flush() {
@@ -133,13 +131,8 @@ answer connection::answered() {
     drop();
     answer_.unknown = doubt::deadline;
   }
-  if (!nonsense_.empty()) throw no_server(nonsense(answer_, nonsense_));
+  if (!nonsense_.empty()) answer_.refuse_invalid("PostgreSQL", nonsense_);
   return std::move(answer_);
-}
-
-task<answer> connection::take(time_point deadline) {
-  co_await ended(deadline);
-  co_return answered();
 }
 
 void connection::stirred(unsigned events) {
@@ -158,16 +151,9 @@ void connection::read() {
     collect();
     if (finished_) break;
     check_allowance();
-    if (!finished_ && !has_more() && --rest_of_record == 0) return;
+    if (!finished_ && !sql::has_input(PQsocket(handle_)) && --rest_of_record == 0) return;
   }
   if (statements_ % statements_per_look == 0) check_allowance();
-}
-
-// Whether bytes, or the end of the connection, are to be read.
-bool connection::has_more() const {
-  char byte = 0;
-  return recv(PQsocket(handle_), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 ||
-         (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);
 }
 
 // The library's results that are complete. Asking for one that is not would block.
@@ -243,14 +229,14 @@ void connection::refuse_nonsense(std::string what) {
 void connection::check_allowance() {
   if (handle_ == nullptr) return;
   const std::uint64_t allowed = allowance_bytes + statements_ * allowance_per_statement;
-  if (bytes_through(PQsocket(handle_)).in <= allowed) return;
+  if (sql::bytes_through(PQsocket(handle_)).received <= allowed) return;
   refuse_nonsense(fmt::format("more than {} bytes", allowed));
 }
 
 // Between two statements a server sends nothing unless it closes the connection.
 bool connection::broken() {
   if (handle_ == nullptr) return true;
-  if (stirred_) stirred_ = has_more();
+  if (stirred_) stirred_ = sql::has_input(PQsocket(handle_));
   return stirred_;
 }
 
@@ -284,9 +270,9 @@ void connection::drop() {
 traffic connection::on_wire() const {
   traffic bytes;
   if (handle_ == nullptr) return bytes;
-  const wire_bytes counted = bytes_through(PQsocket(handle_));
-  bytes.bytes_in = counted.in;
-  bytes.bytes_out = counted.out;
+  const sql::socket_bytes counted = sql::bytes_through(PQsocket(handle_));
+  bytes.bytes_in = counted.received;
+  bytes.bytes_out = counted.acknowledged;
   return bytes;
 }
 

@@ -66,6 +66,12 @@ std::string host_to_resolve(const endpoint& where);
 
 class connection final : private socket_watch::listener {
  public:
+  // Awaiting this gives the answer, without a coroutine frame.
+  struct pending : signal::waiter {
+    connection* from;
+    answer await_resume() const { return from->answered(); }
+  };
+
   // `sent` must outlive the connection.
   connection(loop& l, traffic& sent);
   ~connection();  // as drop()
@@ -86,6 +92,7 @@ class connection final : private socket_watch::listener {
 
   // The value of session_fact::transport. REQUIRES: connected.
   const char* transport() const;
+  bool encrypted() const;  // with TLS
 
   // As in PQserverVersion: 150004 is 15.4.
   int server_version() const;
@@ -97,14 +104,13 @@ class connection final : private socket_watch::listener {
                      std::span<const statement* const> prepared, time_point deadline);
 
   // Sends one statement, or several that begin together and fail together from the first that
-  // fails. Then ended() waits, and answered() takes the answer: the first error, or that of the
-  // last statement other than SET. If there is none yet it cuts the connection, which is unusable
-  // until it comes. It throws no_server if the answer is not one that a PostgreSQL server gives, or
-  // is longer than any of those asked for. REQUIRES: one of these at a time.
+  // fails. Then reply() waits for the answer: the first error, or that of the last statement
+  // other than SET. At the deadline it cuts the connection, which is unusable until the answer
+  // comes. It throws no_server if the answer is not one that a PostgreSQL server gives, or is
+  // longer than any of those asked for. REQUIRES: one of these at a time.
   void send(const step& only);
   void send(std::initializer_list<step> together);  // skips the steps without a statement
-  signal::waiter ended(time_point deadline) { return ended_.wait_until(deadline); }
-  answer answered();
+  pending reply(time_point deadline) { return {ended_.wait_until(deadline), this}; }
 
   // All of it, for a statement that is not prepared.
   task<answer> query(std::string sql, time_point deadline);
@@ -142,8 +148,7 @@ class connection final : private socket_watch::listener {
   void flush();
   void stirred(unsigned events) override;
   void read();
-  bool has_more() const;
-  task<answer> take(time_point deadline);
+  answer answered();
   void collect();
   void keep(result_handle r);
   void keep_error(const pg_result& r);

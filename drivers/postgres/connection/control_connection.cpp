@@ -8,9 +8,7 @@
 
 namespace lockmark::postgres {
 
-task<reached> control_connection::try_connect(time_point deadline) {
-  if (!link_.broken()) co_return reached{};
-  link_.drop();
+task<reached> control_connection::log_in(time_point deadline) {
   reached there = co_await way_.reach(loop_, link_, deadline);
   // Behind a load balancer, the next connection may reach the primary.
   constexpr int retries = 4;
@@ -27,18 +25,9 @@ task<reached> control_connection::try_connect(time_point deadline) {
   co_return there;
 }
 
-task<void> control_connection::connect(time_point deadline) {
-  const reached there = co_await try_connect(deadline);
-  if (there.failed()) throw no_server(there.why);
-}
-
 task<answer> control_connection::try_query(std::string sql, time_point deadline) {
   const reached there = co_await try_connect(deadline);
-  if (there.failed()) {
-    answer none;
-    none.unknown = doubt::connection_lost;
-    co_return none;
-  }
+  if (there.failed()) co_return sql::unanswered<answer>(doubt::connection_lost);
   if (sql.starts_with("SELECT") || sql.starts_with("SHOW") || sql.starts_with("WITH")) {
     sql = on_primary(sql);
   }

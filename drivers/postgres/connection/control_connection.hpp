@@ -1,11 +1,11 @@
-// A connection for everything but the locks themselves: setup, checks, counters and clean-up.
+// The queries of a control connection to PostgreSQL; see drivers/sql/control_connection.hpp.
 #pragma once
 
 #include <string>
-#include <utility>
 
 #include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/connection/settings.hpp"
+#include "drivers/sql/control_connection.hpp"
 
 namespace lockmark::postgres {
 
@@ -13,18 +13,11 @@ namespace lockmark::postgres {
 inline constexpr std::string_view identity_expression =
     "extract(epoch FROM pg_postmaster_start_time())::text || ' ' || pg_is_in_recovery()::text";
 
-class control_connection {
+class control_connection final : public sql::basic_control_connection<connection> {
  public:
   // `way` and `hello` must outlive this. Without `hello` the session keeps the server's defaults.
   control_connection(loop& l, route& way, const greeting* hello)
-      : loop_(l), way_(way), hello_(hello), link_(l, sent_) {}
-  ~control_connection() { link_.quit(); }
-  control_connection(const control_connection&) = delete;
-  control_connection& operator=(const control_connection&) = delete;
-
-  // Both do nothing if the connection is open. connect() throws no_server.
-  task<reached> try_connect(time_point deadline);
-  task<void> connect(time_point deadline);
+      : basic_control_connection(l), way_(way), hello_(hello) {}
 
   // Runs a statement that the server or a proxy may deny, ignore, or answer by disconnecting. It
   // gets half of the remaining time. A query is not sent to a standby.
@@ -39,14 +32,11 @@ class control_connection {
   // connect.
   task<answer> query_with_lock_timeout(std::string sql, duration patience, time_point deadline);
 
-  connection& link() { return link_; }
-
  private:
-  loop& loop_;
+  task<reached> log_in(time_point deadline) override;
+
   route& way_;
   const greeting* hello_;
-  traffic sent_;
-  connection link_;
 };
 
 }  // namespace lockmark::postgres

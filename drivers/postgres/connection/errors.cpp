@@ -112,37 +112,10 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
   return said("cannot log in");
 }
 
-std::string sentence(const endpoint& where, std::string_view doing, const answer& a) {
-  if (a.unknown == doubt::deadline) {
-    return fmt::format("{}: cannot {}: timed out waiting for a reply", where.shown(), doing);
-  }
-  if (a.unknown && a.sqlstate.empty()) {
-    return fmt::format("{}: cannot {}: the connection was lost", where.shown(), doing);
-  }
-  return fmt::format("{}: cannot {}: error {}: {}", where.shown(), doing, a.sqlstate, a.text);
-}
-
-std::string nonsense(const answer& a, std::string_view what) {
-  return fmt::format("{}: sent an invalid PostgreSQL reply to '{}': {}", a.from->shown(),
-                     quotable(a.asked()), what);
-}
-
-void expect_row(const answer& a) {
-  if (!a.empty()) return;
-  throw no_server(fmt::format(
-      "{}: a key's row is missing from the run's table; another client may have deleted it",
-      a.from->shown()));
-}
-
-task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline) {
-  const connect_failure failure = co_await c.connect(where, deadline);
-  if (failure.failed()) throw no_server(sentence(where, failure));
-}
-
-task<answer> must(connection& c, std::string doing, std::string sql, time_point deadline) {
-  answer a = co_await c.query(std::move(sql), deadline);
-  if (!a.done()) throw no_server(sentence(c.where(), doing, a));
-  co_return a;
+std::string cause_of(const answer& a) {
+  if (a.unknown == doubt::deadline) return "timed out waiting for a reply";
+  if (a.unknown && a.sqlstate.empty()) return "the connection was lost";
+  return fmt::format("error {}: {}", a.sqlstate, a.text);
 }
 
 }  // namespace lockmark::postgres

@@ -38,19 +38,16 @@ bool is_of_a_spoilt_session(std::string_view sqlstate);
 // The reason for a failed login, as one sentence without a password.
 std::string sentence(const endpoint& where, const connect_failure& failure);
 
-// The reason that a statement failed: "<server>: cannot <doing>: ...". REQUIRES: !a.done().
-std::string sentence(const endpoint& where, std::string_view doing, const answer& a);
+// Why a statement failed, without the server's address. REQUIRES: !a.done().
+std::string cause_of(const answer& a);
 
-// The answer is not one that a server gives: "<server>: answered '<asked>' with <what>".
-std::string nonsense(const answer& a, std::string_view what);
+// Whether a login failed because the target requires TLS and the server cannot provide it.
+inline bool lacks_required_tls(const endpoint&, const connect_failure& failure) {
+  return failure.why == connect_failure::reason::tls;
+}
 
-// Throws no_server if the run's table lacks the row that was asked for.
-void expect_row(const answer& a);
-
-// Connects, or throws no_server with its sentence.
-task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline);
-
-// Runs a statement whose failure ends the run: throws no_server with its sentence.
-task<answer> must(connection& c, std::string doing, std::string sql, time_point deadline);
+using sql::connect_or_throw;
+using sql::must;
+using sql::sentence;
 
 }  // namespace lockmark::postgres

@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "drivers/postgres/connection/connection.hpp"
-#include "drivers/postgres/connection/wire_bytes.hpp"
+#include "drivers/sql/socket_state.hpp"
 #include "harness/base/async/credentials.hpp"
 #include "harness/base/async/fd_watch.hpp"
 #include "harness/base/async/resolver.hpp"
@@ -148,8 +148,12 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   co_return failure;
 }
 
+bool connection::encrypted() const {
+  return PQsslInUse(handle_) != 0;
+}
+
 const char* connection::transport() const {
-  if (PQsslInUse(handle_) != 0) return session_fact::with_tls;
+  if (encrypted()) return session_fact::with_tls;
   return PQgssEncInUse(handle_) != 0 ? session_fact::with_gssapi : session_fact::plain_text;
 }
 
@@ -182,7 +186,7 @@ task<connect_failure> connection::log_in(time_point connect_by, time_point deadl
     has_connected = has_connected || is_connected(PQsocket(handle_));
     if (events == 0) co_return connect_failure{reason::timed_out, "", ""};
     if (is_asked_for_plain_password()) co_return connect_failure{reason::plain_password, "", ""};
-    if (bytes_through(PQsocket(handle_)).in > longest_login) {
+    if (sql::bytes_through(PQsocket(handle_)).received > longest_login) {
       co_return connect_failure{reason::nonsense, "", "too much data during login"};
     }
     last_status = PQstatus(handle_);

@@ -12,7 +12,7 @@ namespace lockmark::postgres {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text{reinterpret_cast<const char*>(data), size};
   if (const auto parts = parse_relation_name(text, "")) {
-    assert(relation_name("", parts->run, parts->suffix) == text);
+    assert(sql::relation_name("", parts->run, parts->suffix) == text);
   }
   endpoint server;
   server.parameters["options"] = text;

@@ -74,29 +74,9 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
 }
 
 task<reached> route::reach(loop& l, connection& c, time_point deadline, sql::login_kind kind) {
-  const std::size_t first = place_;
-  const std::size_t count = hosts_.size();
-  reached all{.why = "", .for_good = true};
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::size_t which = (first + i) % count;
-    const duration share = login_time_.share(which, count - i, deadline - l.now(), kind);
-    const reached unfit = co_await try_server(c, hosts_[which], l.now() + share);
-    login_time_.record(which, !unfit.failed());
-    if (!unfit.failed()) {
-      place_ = which;
-      co_return unfit;
-    }
-    all.why += fmt::format("{}{}", all.failed() ? "; " : "", unfit.why);
-    all.for_good = all.for_good && unfit.for_good;
-    all.read_only = all.read_only || unfit.read_only;
-    all.full = all.full || unfit.full;
-  }
-  co_return all;
-}
-
-task<void> reach_or_throw(loop& l, connection& c, route& r, time_point deadline) {
-  const reached there = co_await r.reach(l, c, deadline);
-  if (there.failed()) throw no_server(there.why);
+  return try_hosts(l, 0, kind, deadline, [&c](const endpoint& where, bool, time_point by) {
+    return try_server(c, where, by);
+  });
 }
 
 }  // namespace lockmark::postgres

@@ -35,7 +35,9 @@ task<answer> set_and_prepare(connection& c, const greeting& hello, time_point de
   // Pgpool-II can look like a direct connection, and hand out a session that lockmark has set up
   // before. Such a session has this statement already. See greet_server() for its text.
   static const statement mark{"lockmark_session", "SELECT 1 FOR UPDATE"};
-  std::vector<const statement*> prepared = hello.prepared;
+  std::vector<const statement*> prepared;
+  prepared.reserve(hello.prepared.size() + 1);
+  for (const statement& each : hello.prepared) prepared.push_back(&each);
   prepared.push_back(&mark);
   answer all = co_await c.batch(statements, prepared, deadline);
   if (!all.unknown && all.sqlstate == "42P05") {

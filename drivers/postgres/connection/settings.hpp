@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,14 +11,14 @@
 
 namespace lockmark::postgres {
 
-using setting_values = std::map<std::string, std::string, std::less<>>;
+using setting_values = sql::variables;
 
 inline constexpr std::string_view default_isolation = "default_transaction_isolation";
 
 // What a lock adds to the setup of each connection.
 struct greeting {
   setting_values settings{};
-  std::vector<const statement*> prepared{};  // must outlive the connections
+  std::vector<statement> prepared{};
   // Identifies the sessions of a run. It is set only on direct connections, so a server process
   // with this name never serves another client.
   std::string application_name{};

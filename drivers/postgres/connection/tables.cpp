@@ -6,19 +6,11 @@
 #include <array>
 #include <cctype>
 
-#include "harness/base/run_id.hpp"
-
 namespace lockmark::postgres {
 namespace {
 
-constexpr std::size_t longest_identifier = 63;    // longer ones are cut without an error
-constexpr std::size_t longest_key = 1000;         // a third of an index's page holds 2,704 bytes
-constexpr std::size_t rows_per_statement = 1000;  // of some 100 bytes each
-
-bool is_plain(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-         std::string_view{"_-.:/{}"}.find(c) != std::string_view::npos;
-}
+constexpr std::size_t longest_identifier = 63;  // longer ones are cut without an error
+constexpr std::size_t longest_key = 1000;       // a third of an index's page holds 2,704 bytes
 
 bool is_lowercase_word(std::string_view text) {
   return text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == text.npos;
@@ -35,11 +27,8 @@ std::string with_doubled(std::string_view text, std::string_view special) {
 // The meaning of a backslash depends on standard_conforming_strings; that of hexadecimal digits
 // does not.
 std::string literal(std::string_view text) {
-  if (std::ranges::all_of(text, is_plain)) return fmt::format("'{}'", text);
-  std::string hex = "convert_from(decode('";
-  for (const char c : text) hex += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  hex += "', 'hex'), 'UTF8')";
-  return hex;
+  if (sql::is_plain(text)) return fmt::format("'{}'", text);
+  return fmt::format("convert_from(decode('{}', 'hex'), 'UTF8')", sql::hex_digits(text));
 }
 
 std::string string_constant(std::string_view text) {
@@ -77,31 +66,16 @@ std::string first_schema(std::string_view search_path) {
   return schema.empty() || schema == "$user" ? "public" : schema;
 }
 
-std::string relation_name(std::string_view prefix, std::string_view run, std::string_view suffix) {
-  return fmt::format("{}lockmark_{}_{}", prefix, run, suffix);
-}
-
 // The ShedLock adapter uses the name of lease_row's table.
-std::optional<relation_parts> parse_relation_name(std::string_view name, std::string_view prefix) {
+std::optional<sql::relation_parts> parse_relation_name(std::string_view name,
+                                                       std::string_view prefix) {
   constexpr std::array<std::string_view, 5> suffixes{"stock", "for_update", "unique_key",
                                                      "lease_row", heartbeat_suffix};
-  const std::string start = fmt::format("{}lockmark_", prefix);
-  if (!name.starts_with(start)) return std::nullopt;
-  name.remove_prefix(start.size());
-  const std::size_t end = name.find('_');
-  if (end == name.npos || !is_run_id(name.substr(0, end)) ||
-      std::ranges::find(suffixes, name.substr(end + 1)) == suffixes.end()) {
-    return std::nullopt;
-  }
-  return relation_parts{std::string{name.substr(0, end)}, std::string{name.substr(end + 1)}};
+  return sql::parse_relation_name(name, prefix, suffixes);
 }
 
-std::string owner_name(std::string_view instance, std::uint32_t client) {
-  return fmt::format("{}/{}", instance, client);
-}
-
-table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.keys) {
-  const std::string base = relation_name("", run.run, layout_.suffix);
+table::table(const names& run, layout how) : layout_(std::move(how)), run_(run) {
+  const std::string base = sql::relation_name("", run.run, layout_.suffix);
   const std::string longest = layout_.has_tokens ? base + "_token" : base;
   name_ = identifier(run.prefix + base);
   sequence_ = identifier(run.prefix + base + "_token");
@@ -118,7 +92,7 @@ table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.
         "prefix with this lock",
         run.prefix, run.prefix.size(), longest_identifier, longest_identifier - longest.size());
   }
-  const std::string key = keys_.longest_name();
+  const std::string key = run_.keys.longest_name();
   if (key.size() > longest_key) {
     throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}",
                       key.substr(0, 40), key.size(), longest_key);
@@ -135,25 +109,17 @@ std::vector<std::string> table::create() const {
     all.push_back(
         fmt::format("CREATE SEQUENCE IF NOT EXISTS {} OWNED BY {}.token", sequence(), name_));
   }
-  if (!layout_.rows_first || keys_.is_large()) return all;
-  std::ranges::move(insert_rows(0, static_cast<std::uint32_t>(keys_.size())),
+  if (!layout_.rows_first || run_.keys.is_large()) return all;
+  std::ranges::move(insert_rows(0, static_cast<std::uint32_t>(run_.keys.size())),
                     std::back_inserter(all));
   return all;
 }
 
 std::vector<std::string> table::insert_rows(std::uint32_t from, std::uint32_t until) const {
-  std::vector<std::string> all;
-  for (std::uint32_t i = from; i < until; ++i) {
-    if ((i - from) % rows_per_statement == 0) {
-      if (i > from) all.back() += " ON CONFLICT DO NOTHING";
-      all.push_back(fmt::format("INSERT INTO {} (name) VALUES ", name_));
-    } else {
-      all.back() += ',';
-    }
-    all.back() += fmt::format("({})", literal(key(i)));
-  }
-  if (!all.empty()) all.back() += " ON CONFLICT DO NOTHING";
-  return all;
+  std::vector<std::string> keys;
+  for (std::uint32_t k = from; k < until; ++k) keys.push_back(literal(key(k)));
+  return sql::in_batches(keys, fmt::format("INSERT INTO {} (name) VALUES ", name_),
+                         " ON CONFLICT DO NOTHING");
 }
 
 std::int64_t advisory_id(std::string_view run, std::string_view key, std::string_view prefix) {

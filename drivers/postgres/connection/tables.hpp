@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/sql/tables.hpp"
 #include "harness/api/driver.hpp"
 
 namespace lockmark::postgres {
@@ -27,18 +28,9 @@ std::string first_schema(std::string_view search_path);
 // Names the sequence that can mark a run as in progress.
 inline constexpr std::string_view heartbeat_suffix = "heartbeat";
 
-// "<prefix>lockmark_<run>_<suffix>"
-std::string relation_name(std::string_view prefix, std::string_view run, std::string_view suffix);
-
-struct relation_parts {
-  std::string run;
-  std::string suffix;
-};
-// The inverse, only for a valid run id and the suffix of a lock's table or of the heartbeat.
-std::optional<relation_parts> parse_relation_name(std::string_view name, std::string_view prefix);
-
-// An owner as stored in rows: "<instance>/<client>".
-std::string owner_name(std::string_view instance, std::uint32_t client);
+// Accepts only the suffix of a lock's table or of the heartbeat.
+std::optional<sql::relation_parts> parse_relation_name(std::string_view name,
+                                                       std::string_view prefix);
 
 // The form of a lock's table.
 struct layout {
@@ -70,13 +62,14 @@ class table {
   std::vector<std::string> insert_rows(std::uint32_t from, std::uint32_t until) const;
 
   // By request::key: the row's name.
-  std::string key(std::uint32_t key) const { return keys_.name(key); }
+  std::string key(std::uint32_t key) const { return run_.keys.name(key); }
+  const names& run() const { return run_; }
 
  private:
   layout layout_;
   std::string name_;
   std::string sequence_;
-  key_space keys_;
+  names run_;
 };
 
 // The number of a key's advisory lock: FNV-1a of "<prefix>lockmark_<run>_<key>", 64 bits, finished

@@ -81,8 +81,9 @@ TEST(tables, random_names_read_back) {
     std::string text(1 + random() % 8, ' ');
     for (char& c : text) c = static_cast<char>('!' + random() % 94);
     EXPECT_EQ(first_schema("\"$user\", " + quoted_identifier(text) + ",public"), text);
-    const std::string name = relation_name(text, "20260101000000ab12", "for_update");
-    EXPECT_EQ(parse_relation_name(name, text).value_or(relation_parts{}).run, "20260101000000ab12");
+    const std::string name = sql::relation_name(text, "20260101000000ab12", "for_update");
+    EXPECT_EQ(parse_relation_name(name, text).value_or(sql::relation_parts{}).run,
+              "20260101000000ab12");
     EXPECT_FALSE(parse_relation_name(name, ""));
     EXPECT_FALSE(parse_relation_name(name + text, text));
   }

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "drivers/postgres/connection/control_connection.hpp"
-#include "drivers/postgres/connection/tables.hpp"
 
 namespace lockmark::postgres {
 
@@ -23,32 +22,10 @@ struct concerns {
   bool sets_isolation = false;
 };
 
-// The input and the findings of one preflight.
-struct run_check {
-  loop& l;
-  control_connection& control;  // with the server's default settings
-  route& way;
-  const concerns& about;
-  demand load;
-  std::string_view application_name;  // of the run's sessions
-  setting_values values{};            // settings and limits that the server has reported
-  std::vector<finding> found{};
-
-  std::string text(std::string_view name) const;
-  // 0: unknown or unlimited.
-  std::uint64_t number(std::string_view name) const;
-
-  // Each adds a finding that starts with the server's address.
-  void fail(std::string_view problem);
-  void warn(std::string_view problem);
-  void skip(std::string_view check, std::string_view remedy);
-};
-
-// Connection limits, timeouts, isolation, password expiry and replication. Fills in `values`.
-task<void> check_settings(run_check& check, time_point deadline);
-
-// Poolers (proxy_checks.cpp). Call it after check_settings().
-task<void> check_proxies(run_check& check, time_point deadline);
+// Checks connection limits, timeouts, isolation, password expiry, replication and poolers.
+// `application_name` is that of the run's sessions. Throws no_server.
+task<std::vector<finding>> check_server(loop& l, route& way, const concerns& about, demand load,
+                                        std::string_view application_name, time_point deadline);
 
 // Throws usage_error if a new table would be sent to a logical subscriber. A subscriber stops
 // replicating all tables when it receives a change to one that it does not have.

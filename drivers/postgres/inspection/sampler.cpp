@@ -48,49 +48,36 @@ task<server_sample> sample_connection(connection& c, time_point deadline) {
 }
 
 sampler::sampler(loop& l, std::vector<endpoint> hosts, const names& run)
-    : loop_(l),
-      hosts_(std::move(hosts)),
-      claim_id_(advisory_id(run.run, " survey", run.prefix)),
-      pool_(l, [this](sample_request request) { return sample_once(std::move(request)); }) {}
+    : basic_sampler(l, std::move(hosts)), claim_id_(advisory_id(run.run, " survey", run.prefix)) {}
 
-std::vector<host_port> sampler::addresses() const {
-  std::vector<host_port> all;
-  all.reserve(hosts_.size());
-  for (const endpoint& where : hosts_) all.push_back({host_to_resolve(where), where.port});
-  return all;
+void sampler::change_claim() {
+  claim_id_ = advisory_id(std::to_string(claim_id_), " survey");
 }
 
-task<server_sample> sampler::sample(sample_request request) {
-  return pool_.sample(std::move(request));
-}
-
-task<server_sample> sampler::sample_once(sample_request request) {
-  std::list<visit> own;
-  visit& here = own.emplace_back(loop_, hosts_[request.host]);
-  here.where.address = request.address;
+task<sampler::keep> sampler::examine(server_visit& here, server_sample& found,
+                                     sample_request request) {
   connection& c = here.link();
-  server_sample found;
   const reached there = co_await try_server(c, here.where, request.deadline);
   found.read_only = there.read_only_cause;
   found.may_retry = !there.for_good && !there.full;
   if (there.failed() && !there.read_only) found.failure = there.why;
   const time_point halfway = request.deadline - (request.deadline - loop_.now()) / 2;
   if (c.connected()) co_await identify_server(c, found, halfway);
-  if (!c.connected()) co_return found;
+  if (!c.connected()) co_return keep::no;
   const bool is_identified = !found.id.empty();
   if (!is_identified && hosts_.size() > 1) {
     found.id = found.leader = to_string(host_port{here.where.host, here.where.port});
   }
-  if (!request.in_survey) co_return found;
+  if (!request.in_survey) co_return keep::no;
   if (!is_identified) {
     const bool holds = co_await claim(c, found, request.deadline);
-    if (holds) holders_.splice(holders_.end(), own);
+    if (holds) co_return keep::for_claim;
   } else if (c.is_pooled()) {
     // In statement mode, PgBouncer closes the server connection instead, which has the same effect.
     const answer begun = co_await c.query("BEGIN", request.deadline);
-    if (begun.done()) co_await pool_.keep(own);
+    if (begun.done()) co_return keep::for_transaction;
   }
-  co_return found;
+  co_return keep::no;
 }
 
 // For a server that does not tell its identity. Behind a pooler, the lock would leak.
@@ -106,14 +93,6 @@ task<bool> sampler::claim(connection& c, server_sample& found, time_point deadli
   found.unproven.clear();
   found.cluster = claims_.cluster_of("unnamed", holds);
   co_return holds;
-}
-
-// The server releases the old claim only when it notices the closed connection.
-task<void> sampler::end_survey() {
-  holders_.clear();
-  claims_.clear();
-  claim_id_ = advisory_id(std::to_string(claim_id_), " survey");
-  return pool_.end_survey();
 }
 
 }  // namespace lockmark::postgres

@@ -4,6 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
+
+#include "drivers/postgres/connection/overrides.hpp"
+#include "drivers/sql/options.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -55,10 +59,7 @@ constexpr auto wait_events = std::to_array<sql::wait_state>({
 task<sql::wait_sample> count_backends(loop& l, control_connection& c) {
   const answer events = co_await c.try_query(backends_query, l.now() + sql::wait_sample_timeout);
   if (!events.done()) co_return std::nullopt;
-  sql::wait_sample::value_type counts;
-  for (const auto& [event, count] : read_settings(events))
-    counts[event] = whole_number(count).value_or(0);
-  co_return counts;
+  co_return read_settings(events);
 }
 
 task<server_counters> read_statistics(control_connection& c, time_point deadline) {
@@ -94,6 +95,21 @@ std::string durability_of(const description& said) {
   return cycle_ms ? fmt::format("all but {} s", (3 * *cycle_ms + 999) / 1000) : "";
 }
 
+// `value` and `level` are the SQL expressions for a setting and for the isolation level.
+task<setting_values> read_overrides(control_connection& c, std::string value, std::string level,
+                                    time_point deadline) {
+  std::string names = "''";
+  for (const session_override& each : overrides) {
+    if (!each.at_login.empty() || !each.option.empty()) names += fmt::format(", '{}'", each.name);
+  }
+  std::string query = fmt::format(
+      "SELECT name, CASE name WHEN '{0}' THEN {2} ELSE {1} || CASE {1} WHEN '0' THEN '' ELSE "
+      "coalesce(unit, '') END END FROM pg_settings WHERE name IN ({3})",
+      default_isolation, value, level, names);
+  const answer reply = co_await c.try_query(std::move(query), deadline);
+  co_return read_settings(reply);
+}
+
 }  // namespace
 
 task<description> describe_server(control_connection& c, time_point deadline) {
@@ -116,6 +132,36 @@ task<description> describe_server(control_connection& c, time_point deadline) {
   if (!process.empty()) facts.emplace_back("server.pooled", pooled ? "yes" : "no");
   if (const std::string survives = durability_of(facts); !survives.empty()) {
     facts.emplace_back("server.durability", survives);
+  }
+  co_return facts;
+}
+
+// On a direct connection, reset_val is the value at the login. A pooler may have changed it since,
+// but there lockmark's settings last only for the transactions that start with the preamble.
+task<description> describe_session(control_connection& c, std::string_view wait_timeout,
+                                   time_point deadline) {
+  const std::string level = "current_setting('transaction_isolation')";
+  setting_values used = co_await read_overrides(c, "setting", level, deadline);
+  setting_values plain;
+  if (c.link().is_pooled()) {
+    std::vector<std::string> preamble = std::exchange(c.link().preamble, {});
+    plain = co_await read_overrides(c, "setting", level, deadline);
+    c.link().preamble = std::move(preamble);
+  } else {
+    plain = co_await read_overrides(c, "reset_val", "reset_val", deadline);
+  }
+  description facts;
+  if (used.empty() || plain.size() != used.size()) {
+    facts.push_back(session_fact::unknown_overrides());
+    co_return facts;
+  }
+  if (!wait_timeout.empty()) used[std::string(wait_timeout)] = sql::set_from_wait;
+  for (const auto& [name, value] : used) {
+    if (name == default_isolation)
+      facts.emplace_back(session_fact::isolation, sql::isolation_as_in_jobs(quotable(value)));
+    if (value == plain[name]) continue;
+    facts.push_back(
+        session_fact::overridden(quotable(name), quotable(value), quotable(plain[name])));
   }
   co_return facts;
 }

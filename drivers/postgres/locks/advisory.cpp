@@ -22,46 +22,57 @@
 
 #include "drivers/postgres/locks/bound_session.hpp"
 #include "drivers/postgres/locks/lock_driver.hpp"
-#include "drivers/postgres/locks/options.hpp"
 #include "drivers/postgres/postgres.hpp"
 #include "harness/base/words.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
-// The functions without "try" answer with an empty text.
-outcome<grant> is_taken(const answer& a) {
-  a.at(0, 1);
-  return grant{};
-}
-outcome<grant> is_taken_at_once(const answer& a) {
-  if (a.at(0, 1).truth(0)) return grant{};
-  return refusal::busy;
-}
+class advisory_session final : public bound_session {
+ public:
+  advisory_session(const opening& o, sql::hold_scope kind, bool waits)
+      : bound_session(o, kind, waits) {}
+
+ private:
+  std::string value_of(const request& r) const override {
+    return advisory_value(rows_.run(), r.key);
+  }
+  connection::pending send_lock(const lock_call& call) override {
+    const std::string id = value_of(call.r);
+    send_limited(call.link, call.r, execution(lock_, id), begin_for(call),
+                 waits_ ? "lock_timeout" : "");
+    return blocking_reply(call);
+  }
+  // The functions without "try" answer with an empty text.
+  bool is_grant(lock_call&, const answer& a) override {
+    const row result = a.at(0, 1);
+    return waits_ || result.truth(0);
+  }
+};
 
 // `suffix`: of the functions' names.
 std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_view suffix,
-                                      bool in_transaction) {
-  const auto how = std::make_shared<bound_lock>();
-  how->waits = setup.options.at("wait") == "yes";
-  how->in_transaction = in_transaction;
-  how->value_of = [run = setup.run_names](std::uint32_t key) { return advisory_value(run, key); };
-  const std::string lock = fmt::format("pg_{}advisory{}", how->waits ? "" : "try_", suffix);
-  const std::string unlock = fmt::format("pg_advisory_un{}", suffix.substr(1));
-  how->lock = {"lock", fmt::format("SELECT {}($1::bigint)", lock)};
-  how->unlock = {"unlock", fmt::format("SELECT {}($1::bigint)", unlock)};
-  std::vector<std::string> functions{lock + "(bigint)"};
-  if (!in_transaction) functions.push_back(unlock + "(bigint)");
-  how->judge = how->waits ? is_taken : is_taken_at_once;
+                                      bool of_transaction) {
+  const bool waits = setup.options.at("wait") == "yes";
+  concerns about{.session_locks = !of_transaction,
+                 .transactions = of_transaction,
+                 .keys = setup.run_names.keys.size(),
+                 .wait_timeout = waits ? "lock_timeout" : ""};
+  greeting hello;
+  const auto add = [&](const char* name, const std::string& function) {
+    hello.prepared.push_back({name, fmt::format("SELECT {}($1::bigint)", function)});
+    about.functions.push_back(function + "(bigint)");
+  };
+  add("lock", fmt::format("pg_{}advisory{}", waits ? "" : "try_", suffix));
+  if (of_transaction) {
+    hello.prepared = in_transaction(hello.prepared);
+  } else {
+    add("unlock", fmt::format("pg_advisory_un{}", suffix.substr(1)));
+  }
+  const auto kind = of_transaction ? sql::hold_scope::transaction : sql::hold_scope::session;
   return std::make_unique<lock_driver>(
-      setup, layout{.suffix = "advisory", .columns = "", .exists = false},
-      concerns{.session_locks = !in_transaction,
-               .transactions = in_transaction,
-               .keys = setup.run_names.keys.size(),
-               .functions = std::move(functions),
-               .wait_timeout = how->waits ? "lock_timeout" : ""},
-      greeting{.prepared = how->prepared()},
-      [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });
+      setup, table{setup.run_names, {.suffix = "advisory", .columns = "", .exists = false}}, about,
+      hello, [=](const opening& o) { return std::make_unique<advisory_session>(o, kind, waits); });
 }
 
 constexpr lock_option wait_option{

@@ -1,79 +1,53 @@
-// Sessions whose locks belong to connections: a connection stays with its client while it holds a
-// key, and a broken connection has lost it.
+// Ends the holds and the failed attempts of locks that belong to a PostgreSQL connection; see
+// drivers/sql/bound_session.hpp.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "drivers/postgres/locks/lock_session.hpp"
+#include "drivers/sql/bound_session.hpp"
 
 namespace lockmark::postgres {
 
-// What such a lock says to the server, and what the server means. One for all sessions of a driver.
-struct bound_lock {
-  statement lock;    // its value is the key's
-  statement unlock;  // its value, too; answers whether there was a lock. Not of transactions
-  statement insert;  // of a row that `lock` did not find; returns it if it is new. May be empty
-  statement update;  // of the stock, which `lock` then selects. May be empty
-  std::function<std::string(std::uint32_t key)> value_of;
-  // A hold is an open transaction, begun with the lock's statement and ended by COMMIT. How often
-  // its owner has acquired it is counted here; otherwise the server counts.
-  bool in_transaction = false;
-  bool waits = true;              // for the holder, in the server; otherwise the statement tries
-  bool limits_statement = false;  // statement_timeout ends a wait, instead of lock_timeout
-  // Whether this answer is a grant. Throws no_server for one that cannot be.
-  outcome<grant> (*judge)(const answer& a) = nullptr;
+// The statements of a lock with hold_scope::transaction: its own, and those around them.
+std::vector<statement> in_transaction(std::vector<statement> own);
 
-  statement begin{"begin", "BEGIN"};
-  statement commit{"commit", "COMMIT"};
-  statement rollback{"rollback", "ROLLBACK"};
-  statement lift_limit{"lift_limit", "SET LOCAL statement_timeout = 0"};
+// A lock with hold_scope::session needs a statement "unlock", which returns whether it was held.
+class bound_session : public sql::basic_bound_session<lock_session> {
+ protected:
+  // `waits`: the lock's statement waits for the holder. Otherwise it tries once.
+  bound_session(const opening& o, sql::hold_scope kind, bool waits)
+      : basic_bound_session(o, kind), waits_(waits) {}
 
-  // Those that its sessions need.
-  std::vector<const statement*> prepared() const;
-};
+  // The parameter of the lock's statements.
+  virtual std::string value_of(const request& r) const = 0;
 
-class bound_session final : public lock_session, public row_session {
- public:
-  bound_session(const opening& o, const bound_lock& how)
-      : lock_session(o), lock_(how), members_(o.who.clients) {}
+  task<outcome<grant>> recover(lock_call& call, answer& reply) override;
+  connection::pending send_unlock(connection& c, const request& r) final {
+    return end_hold(c, r, commit_);
+  }
+  outcome<nothing> judge_unlock(connection& c, const answer& a) final;
 
-  task<outcome<grant>> acquire(request r) override;
-  task<outcome<nothing>> release(request r) override;
-  // False while a client whose connection broke in a hold has not acquired again.
-  bool alive() const override;
+  // Null unless the call starts a transaction.
+  const statement* begin_for(const lock_call& call) const {
+    return call.r.joins ? nullptr : begin_;
+  }
+  connection::pending blocking_reply(const lock_call& call) const {
+    return call.link.reply(call_limits{call.r}.blocking_reply_by(loop_.now()));
+  }
 
-  row_session* rows() override { return this; }
-  task<outcome<std::uint64_t>> read(const request& r) override;
-  task<outcome<nothing>> write(const request& r, std::uint64_t sold, std::uint64_t token) override;
+  const bool waits_;
+  const statement& lock_ = *prepared("lock");
 
  private:
-  struct hold {
-    std::uint32_t key = 0;
-    connection* link = nullptr;
-    unsigned depth = 0;  // how often its owner has acquired it
-    std::uint64_t sold = 0;
-  };
-  struct member {
-    std::vector<hold> holds;
-    bool lost = false;  // a connection broke that held a key
-  };
+  connection::pending end_hold(connection& c, const request& r, const statement* end_transaction);
+  outcome<grant> failed(connection& c, const answer& a, const request& r) const;
 
-  hold* find(request r);
-  bool is_intact(request r, connection& c);
-  bool holds_any_on(request r, const connection& c) const;
-  void drop_holds_on(request r, connection& c);
-  void send(connection& c, request r, const statement& what, bool begins, bool is_try) const;
-  task<answer> create_row(connection& c, request r, bool is_try) const;
-  task<outcome<grant>> clear_up(connection& c, request r, outcome<grant> end, bool may_be_taken);
-  void send_unlock(connection& c, request r, const statement& end_transaction) const;
-  outcome<grant> failed(connection& c, const answer& a, request r) const;
-  task<bool> undo(connection& c, request r) const;
-  outcome<nothing> judge_release(connection& c, const answer& a) const;
-
-  const bound_lock& lock_;
-  std::vector<member> members_;  // by client
+  const statement* const unlock_ = prepared("unlock");
+  const statement* const begin_ = prepared("begin");
+  const statement* const commit_ = prepared("commit");
+  const statement* const rollback_ = prepared("rollback");
 };
 
 }  // namespace lockmark::postgres

@@ -18,60 +18,52 @@
 
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/locks/lock_driver.hpp"
-#include "drivers/postgres/locks/options.hpp"
 #include "drivers/postgres/postgres.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
-struct lease_words {
-  explicit lease_words(const table& t);
-
-  table rows;
-  statement acquire;
-  statement renew;
-  statement release;
-};
-
 constexpr std::string_view lease_end = "now() + $3 * interval '1 microsecond'";
 
-lease_words::lease_words(const table& t) : rows(t) {
+std::vector<statement> lease_statements(const table& rows) {
   const std::string& name = rows.name();
-  acquire = {"acquire",
-             fmt::format("INSERT INTO {0} AS held (name, lock_until, locked_at, locked_by, token) "
-                         "VALUES ($1, {1}, now(), $2, nextval({2})) ON CONFLICT (name) DO UPDATE "
-                         "SET lock_until = excluded.lock_until, locked_at = now(), "
-                         "locked_by = excluded.locked_by, token = nextval({2}) WHERE "
-                         "held.lock_until <= now() RETURNING token",
-                         name, lease_end, string_constant(rows.sequence()))};
-  renew = {"renew", fmt::format("UPDATE {} SET lock_until = {} WHERE name = $1 AND locked_by = $2 "
+  return {{"acquire",
+           fmt::format("INSERT INTO {0} AS held (name, lock_until, locked_at, locked_by, token) "
+                       "VALUES ($1, {1}, now(), $2, nextval({2})) ON CONFLICT (name) DO UPDATE "
+                       "SET lock_until = excluded.lock_until, locked_at = now(), "
+                       "locked_by = excluded.locked_by, token = nextval({2}) WHERE "
+                       "held.lock_until <= now() RETURNING token",
+                       name, lease_end, string_constant(rows.sequence()))},
+          {"renew", fmt::format("UPDATE {} SET lock_until = {} WHERE name = $1 AND locked_by = $2 "
                                 "AND lock_until > now() RETURNING token",
-                                name, lease_end)};
-  release = {"release", fmt::format("UPDATE {} SET lock_until = now() WHERE name = $1 "
-                                    "AND locked_by = $2 AND lock_until > now()",
-                                    name)};
+                                name, lease_end)},
+          {"release", fmt::format("UPDATE {} SET lock_until = now() WHERE name = $1 "
+                                  "AND locked_by = $2 AND lock_until > now()",
+                                  name)}};
 }
 
 class lease_session final : public lock_session {
  public:
-  lease_session(const opening& o, const lease_words& words) : lock_session(o), words_(words) {}
+  using lock_session::lock_session;
 
   task<outcome<grant>> acquire(request r) override {
-    return hold(r, words_.acquire, "acquire a lease", refusal::busy);
+    return hold(r, acquire_, "acquire a lease", refusal::busy);
   }
   task<outcome<grant>> renew(request r) override {
-    return hold(r, words_.renew, "renew a lease", refusal::not_owner);
+    return hold(r, renew_, "renew a lease", refusal::not_owner);
   }
   task<outcome<nothing>> release(request r) override {
-    return change(r, execution(words_.release, keep_name(r, words_.rows.key(r.key)), owner(r)),
-                  "release a lease", refusal::not_owner);
+    return change(r, execution(release_, key_name(r), owner(r)), "release a lease",
+                  refusal::not_owner);
   }
 
  private:
   task<outcome<grant>> hold(request r, const statement& what, std::string_view doing,
                             refusal otherwise);
 
-  const lease_words& words_;
+  const statement& acquire_ = *prepared("acquire");
+  const statement& renew_ = *prepared("renew");
+  const statement& release_ = *prepared("release");
 };
 
 // Granted if a row was changed; the time counts from before the server was asked.
@@ -79,8 +71,8 @@ task<outcome<grant>> lease_session::hold(request r, const statement& what, std::
                                          refusal otherwise) {
   const time_point until = loop_.now() + r.lease;
   const std::string lease_us = fmt::format("{}", r.lease / std::chrono::microseconds{1});
-  const step s = execution(what, keep_name(r, words_.rows.key(r.key)), owner(r), lease_us);
-  task<outcome<answer>> call = &what == &words_.renew ? insist(r, s, doing) : ask(r, s, doing);
+  const step s = execution(what, key_name(r), owner(r), lease_us);
+  task<outcome<answer>> call = &what == &renew_ ? insist(r, s, doing) : ask(r, s, doing);
   const outcome<answer> end = co_await std::move(call);
   if (!end.done()) co_return end.without_value<grant>();
   if (end.value().empty()) co_return otherwise;
@@ -108,12 +100,11 @@ lock_kind lease_row() {
                              "locked_by text NOT NULL, token bigint NOT NULL DEFAULT 0",
                          .rows_first = false,
                          .has_tokens = true};
-        const auto words = std::make_shared<lease_words>(table{setup.run_names, how});
-        greeting hello{.settings = writing_settings(setup.options),
-                       .prepared = {&words->acquire, &words->renew, &words->release}};
+        const table rows{setup.run_names, how};
+        const greeting hello{writing_settings(setup.options), lease_statements(rows)};
         return std::make_unique<lock_driver>(
-            setup, how, concerns{.writes = true}, std::move(hello),
-            [words](const opening& o) { return std::make_unique<lease_session>(o, *words); });
+            setup, rows, concerns{.writes = true}, hello,
+            [](const opening& o) { return std::make_unique<lease_session>(o); });
       },
   };
 }

@@ -8,10 +8,7 @@
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/inspection/cleanup.hpp"
 #include "drivers/postgres/inspection/server_facts.hpp"
-#include "drivers/postgres/inspection/session_facts.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "drivers/sql/options.hpp"
-#include "drivers/sql/stock.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::postgres {
@@ -33,16 +30,13 @@ setting_values writing_settings(const option_values& options) {
   return all;
 }
 
-lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello,
+lock_driver::lock_driver(const driver_setup& setup, table rows, concerns about, greeting hello,
                          maker make)
-    : way_(std::make_unique<route>(read_servers(setup.target))),
-      names_(setup.run_names),
+    : basic_driver(setup, std::move(rows), std::move(make)),
+      way_(read_servers(setup.target)),
       run_(setup.run_names.run),
-      table_(setup.run_names, std::move(how)),
       concerns_(std::move(about)),
-      hello_(std::move(hello)),
-      make_(std::move(make)),
-      stock_(setup.stock.value_or(0)) {
+      hello_(std::move(hello)) {
   hello_.application_name = fmt::format("{}{}", application_name_prefix, run_);
   concerns_.sets_isolation = hello_.settings.contains(default_isolation);
   control_hello_ = {.settings = hello_.settings, .application_name = hello_.application_name};
@@ -50,14 +44,14 @@ lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, 
 
 // The settings that are described are those of the run's sessions.
 task<description> lock_driver::identify(loop& l, time_point deadline) {
-  control_connection c{l, *way_, nullptr};
+  control_connection c{l, way_, nullptr};
   co_await c.connect(deadline);
   co_return co_await describe_server(c, deadline);
 }
 
 task<description> lock_driver::prepare(loop& l, time_point deadline) {
   if (created_ == creation::unknown) created_ = creation::nothing;
-  control_connection c{l, *way_, &control_hello_};
+  control_connection c{l, way_, &control_hello_};
   co_await c.connect(deadline);
   const time_point checked_by = deadline + creating_within / 4;
   const char* const transport = c.link().transport();
@@ -66,7 +60,7 @@ task<description> lock_driver::prepare(loop& l, time_point deadline) {
   const description session = co_await describe_session(c, concerns_.wait_timeout, checked_by);
   facts.insert(facts.end(), session.begin(), session.end());
   if (table_.exists()) {
-    first_timeline_ = co_await c.try_value(timeline_query, checked_by);
+    first_primary_ = co_await c.try_value(timeline_query, checked_by);
     co_await check_publications(c, checked_by);
     created_on_ = co_await c.server_identity(checked_by);
     co_await create(c, deadline + creating_within);
@@ -104,7 +98,7 @@ task<void> lock_driver::create(control_connection& c, time_point deadline) {
 
 task<void> lock_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
                                   time_point deadline) {
-  control_connection c{l, *way_, &control_hello_};
+  control_connection c{l, way_, &control_hello_};
   co_await c.connect(deadline);
   const std::vector<std::string> inserts = table_.insert_rows(from, until);
   const answer a = co_await c.link().batch(inserts, {}, deadline);
@@ -112,30 +106,14 @@ task<void> lock_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t unt
   throw no_server(sentence(c.link().where(), "load the rows of table " + table_.name(), a));
 }
 
-task<std::unique_ptr<session>> lock_driver::open(loop& l, instance who, time_point deadline) {
-  std::unique_ptr<lock_session> s = make_({l, *way_, hello_, who});
-  co_await s->connect(deadline);
-  co_return s;
-}
-
 task<std::vector<finding>> lock_driver::preflight(loop& l, demand load, time_point deadline) {
-  control_connection c{l, *way_, nullptr};
-  co_await c.connect(deadline);
   load.clients = load.client_connections();
-  run_check check{.l = l,
-                  .control = c,
-                  .way = *way_,
-                  .about = concerns_,
-                  .load = load,
-                  .application_name = hello_.application_name};
-  co_await check_settings(check, deadline);
-  co_await check_proxies(check, deadline);
-  co_return std::move(check.found);
+  return check_server(l, way_, concerns_, load, hello_.application_name, deadline);
 }
 
 // The owner of a table needs no further grant to use or drop it.
 std::vector<std::string> lock_driver::permissions() const {
-  const endpoint& server = way_->at();
+  const endpoint& server = way_.at();
   const std::string user = quoted_identifier(server.has_user ? server.user : "lockmark");
   std::vector<std::string> grants{
       fmt::format("GRANT CONNECT ON DATABASE {} TO {};", quoted_identifier(server.database), user)};
@@ -150,33 +128,22 @@ std::vector<std::string> lock_driver::permissions() const {
   return grants;
 }
 
-// A failover may be in progress, or the server may still count the run's closed connections.
 task<void> lock_driver::connect_patiently(loop& l, control_connection& c, time_point deadline) {
-  const time_point give_up = deadline - (deadline - l.now()) / 2;
-  for (backoff pause;;) {
-    const reached there = co_await c.try_connect(deadline);
-    if (!there.failed()) break;
-    const time_point retry_at = l.now() + pause.next();
-    if (!(there.read_only || there.full) || retry_at >= give_up) throw no_server(there.why);
-    co_await l.sleep_until(retry_at);
-  }
+  return sql::connect_patiently(l, deadline, [&c, deadline] { return c.try_connect(deadline); });
 }
 
 task<stock_totals> lock_driver::count_stock(loop& l, time_point deadline) {
-  control_connection c{l, *way_, &control_hello_};
+  control_connection c{l, way_, &control_hello_};
   co_await connect_patiently(l, c, deadline);
-  const answer a = co_await c.try_query(sql::stock_totals_query(table_.name(), stock_), deadline);
+  const answer a = co_await c.try_query(stock_query(), deadline);
   if (!a.done()) throw no_server(sentence(c.link().where(), "count the stock", a));
   const std::string timeline = co_await c.try_value(timeline_query, deadline);
-  const bool is_known = !first_timeline_.empty() && !timeline.empty();
-  const row sums = a.at(0, 3);
-  co_return stock_totals{sums.number(0), sums.number(1), sums.number(2),
-                         is_known && timeline != first_timeline_};
+  co_return totals_in(a, timeline);
 }
 
 task<void> lock_driver::wipe(loop& l, time_point deadline) {
   if (created_ == creation::nothing) co_return;
-  control_connection c{l, *way_, &control_hello_};
+  control_connection c{l, way_, &control_hello_};
   co_await connect_patiently(l, c, deadline);
   if (table_.exists()) {
     co_await remove_table(l, c, deadline);
@@ -191,11 +158,11 @@ task<void> lock_driver::wipe(loop& l, time_point deadline) {
 task<void> lock_driver::unlock_all_leaked(loop& l, control_connection& c, time_point deadline) {
   for (std::uint64_t cursor = 0;;) {
     std::vector<std::string> ids;
-    for (const std::uint32_t key : names_.keys.next_to_clean(cursor, small_key_space)) {
-      ids.push_back(advisory_value(names_, key));
+    for (const std::uint32_t key : table_.run().keys.next_to_clean(cursor, small_key_space)) {
+      ids.push_back(advisory_value(table_.run(), key));
     }
     if (ids.empty()) break;
-    co_await unlock_leaked(l, c, *way_, ids, deadline);
+    co_await unlock_leaked(l, c, way_, ids, deadline);
   }
 }
 
@@ -216,15 +183,15 @@ task<void> lock_driver::remove_table(loop& l, control_connection& c, time_point 
   throw no_server(fmt::format(
       "{}: cannot find table {}; it may be on another server behind this address, or still being "
       "created",
-      way_->at().shown(), table_.name()));
+      way_.at().shown(), table_.name()));
 }
 
 task<server_counters> lock_driver::counters(loop& l, time_point deadline) {
-  control_connection c{l, *way_, nullptr};
+  control_connection c{l, way_, nullptr};
   const reached there = co_await c.try_connect(deadline);
   // The server is up, but it is full or read-only, or the password has expired.
   if (there.failed() && (there.for_good || there.full || there.read_only) &&
-      way_->hosts().size() == 1) {
+      way_.hosts().size() == 1) {
     co_return server_counters{};
   }
   if (there.failed()) throw no_server(there.why);
@@ -232,7 +199,7 @@ task<server_counters> lock_driver::counters(loop& l, time_point deadline) {
 }
 
 task<server_counters> lock_driver::sample_waits(loop& l, sample_pause pause) {
-  control_connection c{l, *way_, nullptr};
+  control_connection c{l, way_, nullptr};
   co_await c.connect(l.now() + sql::wait_sample_timeout);
   // Behind a pooler, the samples would compete with the load for its connections.
   if (c.link().is_pooled()) co_return server_counters{};

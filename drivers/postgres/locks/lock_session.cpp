@@ -2,72 +2,53 @@
 
 #include <fmt/core.h>
 
-#include "drivers/postgres/connection/errors.hpp"
-#include "drivers/postgres/connection/tables.hpp"
-
 namespace lockmark::postgres {
 
-lock_session::lock_session(const opening& o)
-    : loop_(o.l), pool_(o.l, connector{o.way, o.hello}, o.who), names_(o.who.clients) {
-  for (std::uint32_t client = 0; client < o.who.clients; ++client) {
-    owners_.push_back(owner_name(o.who.id, client));
+task<reached> connector::connect(loop& l, connection& link, time_point deadline,
+                                 sql::login_kind kind) const {
+  reached login = co_await route_.reach(l, link, deadline, kind);
+  if (login.failed()) co_return login;
+  const answer reply = co_await greet(link, setup_, deadline);
+  if (reply.done()) co_return login;
+  login.why = sentence(link.where(), "begin a session", reply);
+  if (reply.sqlstate == "42P01") {
+    login.why += "; the run's table was dropped, or this address leads to several servers";
+  } else if (reply.sqlstate == "42P05") {
+    login.why +=
+        "; a pooler reuses sessions without resetting them. In Pgpool-II, add DISCARD ALL to "
+        "reset_query_list";
   }
-  if (o.who.work != work_pool::other) return;
-  instance for_work = o.who;
-  for_work.on_login = nullptr;
-  work_pool_.emplace(o.l, connector{o.way, o.hello}, for_work);
+  login.for_good = is_permanent(reply.sqlstate);
+  link.drop();
+  co_return login;
 }
 
-task<void> lock_session::connect(time_point deadline) {
-  co_await pool_.fill(deadline);
-  if (work_pool_) co_await work_pool_->fill(deadline);
-}
-
-task<outcome<nothing>> lock_session::work(request r) {
+step connector::select_one() {
   static const statement query{"", "SELECT 1"};
-  const outcome<answer> end = co_await ask(work_pool_ ? *work_pool_ : pool_, r, execution(query),
-                                           "run a query inside the lock");
-  if (!end.done()) co_return end.without_value<nothing>();
-  co_return nothing{};
+  return execution(query);
 }
 
-std::string lock_session::server() const {
-  const endpoint& at = pool_.connector().current_server();
-  return to_string(host_port{at.host, at.port});
+std::string connector::explain_lost_hold(connection& link) {
+  const std::string error = link.drop_broken();
+  return fmt::format("{}: the connection of a lock holder was closed{}{}", link.where().shown(),
+                     error.empty() ? "" : ": ", error);
 }
 
-traffic lock_session::sent() const {
-  traffic all = pool_.sent();
-  if (work_pool_) all += work_pool_->sent();
-  return all;
+const statement* lock_session::prepared(std::string_view name) const {
+  const std::vector<statement>& all = pool_.connector().prepared();
+  const auto found = std::ranges::find(all, name, &statement::name);
+  return found == all.end() ? nullptr : &*found;
 }
 
-task<void> lock_session::close() {
-  pool_.quit();
-  if (work_pool_) work_pool_->quit();
-  co_return;
-}
-
-task<outcome<answer>> lock_session::ask(sql::pool<connector>& from, request r, step s,
-                                        std::string_view doing) {
-  connection* c = from.at_hand(r.client);
-  if (c == nullptr) {
-    const outcome<connection*> lent = co_await from.borrow(r.client, r);
-    if (!lent.done()) co_return lent.without_value<answer>();
-    c = lent.value();
-  }
-  c->send(s);
-  co_await c->ended(reply_by(r));
-  answer a = c->answered();
-  if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c->drop();
-  from.give_back(r.client, *c);
-  if (a.done()) co_return outcome<answer>{std::move(a)};
-  pool_.report(sentence(c->where(), doing, a));
-  if (a.unknown) co_return *a.unknown;
-  if (is_permanent(a.sqlstate)) throw no_server(sentence(c->where(), doing, a));
-  if (is_conflict(a.sqlstate)) co_return refusal::busy;
-  if (is_doubtful(a.sqlstate)) co_return doubt::connection_lost;
-  co_return refusal::unavailable;
+outcome<nothing> lock_session::judge_error(const connection& c, const answer& failed,
+                                           std::string_view doing) const {
+  const std::string why = sentence(c.where(), doing, failed);
+  pool_.report(why);
+  if (failed.unknown) return *failed.unknown;
+  if (is_permanent(failed.sqlstate)) throw no_server(why);
+  if (is_conflict(failed.sqlstate)) return refusal::busy;
+  if (is_doubtful(failed.sqlstate)) return doubt::connection_lost;
+  return refusal::unavailable;
 }
 
 task<outcome<answer>> lock_session::insist(request r, step s, std::string_view doing) {
@@ -116,7 +97,7 @@ void lock_session::send_limited_locally(connection& c, const request& r, const s
 
 bool lock_session::report_conflict(const answer& failed) const {
   if (failed.unknown || !is_conflict(failed.sqlstate)) return false;
-  pool_.report_conflict(fmt::format("error {}: {}", failed.sqlstate, failed.text));
+  pool_.report_conflict(cause_of(failed));
   return true;
 }
 
@@ -124,13 +105,8 @@ outcome<nothing> lock_session::failed_write(connection& c, const answer& failed)
   c.wait_limit_ms = 0;  // rolled back with the statement
   if (!failed.unknown && failed.sqlstate == state::query_canceled) return refusal::deadline;
   if (report_conflict(failed)) return refusal::conflict;
-  const std::string why = sentence(c.where(), "update the stock", failed);
-  pool_.report(why);
-  if (failed.unknown) return *failed.unknown;
-  if (is_permanent(failed.sqlstate)) throw no_server(why);
-  if (is_for_another_server(failed.sqlstate) || is_of_a_spoilt_session(failed.sqlstate)) c.drop();
-  if (is_doubtful(failed.sqlstate)) return doubt::connection_lost;
-  return refusal::unavailable;
+  if (connector::needs_reconnect(failed)) c.drop();
+  return judge_error(c, failed, "update the stock");
 }
 
 }  // namespace lockmark::postgres

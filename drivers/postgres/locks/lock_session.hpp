@@ -1,48 +1,67 @@
-// What the sessions of all locks on PostgreSQL share: their connections, and statements that are
-// each a transaction of their own.
+// The PostgreSQL part of the sessions in drivers/sql: connections, the limits of waits, and the
+// outcomes of errors.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "drivers/postgres/connection/connector.hpp"
-#include "drivers/sql/pool.hpp"
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/connection/route.hpp"
+#include "drivers/postgres/connection/settings.hpp"
+#include "drivers/postgres/connection/tables.hpp"
+#include "drivers/sql/session.hpp"
 
 namespace lockmark::postgres {
 
-// The surroundings of a new session. All but `who` outlive it.
-struct opening {
-  loop& l;
-  route& way;
-  const greeting& hello;
-  const instance& who;
+// See drivers/sql/connector.hpp.
+class connector {
+ public:
+  using connection_type = connection;
+  using statement_type = step;  // its values must stay until the answer
+  using answer_type = answer;
+  using pending_type = connection::pending;
+
+  // Both arguments must outlive this.
+  connector(route& hosts, const greeting& setup) : route_(hosts), setup_(setup) {}
+
+  const std::vector<statement>& prepared() const { return setup_.prepared; }
+
+  const endpoint& current_server() const { return route_.at(); }
+  task<reached> connect(loop& l, connection& link, time_point deadline, sql::login_kind kind) const;
+  bool is_usable(connection& link) const { return !link.broken() && route_.leads_to(link.where()); }
+  connector for_other_statements() const { return *this; }
+
+  static step select_one();
+  static pending_type execute(connection& link, const step& s, time_point deadline) {
+    link.send(s);
+    return link.reply(deadline);
+  }
+  static bool needs_reconnect(const answer& reply) {
+    return is_for_another_server(reply.sqlstate) || is_of_a_spoilt_session(reply.sqlstate);
+  }
+  static std::string explain_lost_hold(connection& link);
+  static traffic uncounted_traffic(const connection& link) { return link.on_wire(); }
+
+ private:
+  route& route_;
+  const greeting& setup_;
 };
 
-class lock_session : public session {
+using opening = sql::basic_opening<connector, table>;
+
+class lock_session : public sql::basic_session<connector, table> {
  public:
-  explicit lock_session(const opening& o);
-
-  // Opens one connection per client. Called once, first. Throws no_server.
-  virtual task<void> connect(time_point deadline);
-
-  task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
-  task<outcome<nothing>> work(request r) override;
-  bool alive() const override { return true; }  // rows outlive connections
-  task<void> close() override;
-  traffic sent() const override;
-  std::string server() const override;
+  explicit lock_session(const opening& o) : basic_session(o), names_(o.who.clients) {}
 
  protected:
-  // Executes one statement for the request's client. Done: the server did. Refused: it certainly
-  // did not happen; `busy` if others were in its way. Throws no_server ("cannot `doing`") if no
-  // later attempt can fare better. The step's values must stay until the end.
-  task<outcome<answer>> ask(request r, step s, std::string_view doing) {
-    return ask(pool_, r, s, doing);
-  }
+  // The lock's statement of this name. Null if it has none.
+  const statement* prepared(std::string_view name) const;
 
-  // The same for a holder's statement. Above read committed, the server may reject it with error
+  outcome<nothing> judge_error(const connection& c, const answer& failed,
+                               std::string_view doing) const final;
+
+  // ask() for a holder's statement. Above read committed, the server may reject it with error
   // 40001, and expects the client to send it again.
   task<outcome<answer>> insist(request r, step s, std::string_view doing);
 
@@ -76,26 +95,11 @@ class lock_session : public session {
   // The outcome of a statement on the stock. Throws no_server as ask() does.
   outcome<nothing> failed_write(connection& c, const answer& failed) const;
 
-  // The time limit of a statement that is sent now.
-  time_point reply_by(const request& r) const { return call_limits{r}.reply_by(loop_.now()); }
-
-  // As stored in rows.
-  const std::string& owner(request r) const { return owners_[r.client]; }
-
-  // Stores the name of the request's key until its client's next call.
-  const std::string& keep_name(request r, std::string name) {
-    return names_[r.client] = std::move(name);
-  }
-
-  loop& loop_;
-  sql::pool<connector> pool_;
+  // The name of the request's key. It stays valid until the client's next call.
+  const std::string& key_name(const request& r) { return names_[r.client] = rows_.key(r.key); }
 
  private:
-  task<outcome<answer>> ask(sql::pool<connector>& from, request r, step s, std::string_view doing);
-
-  std::optional<sql::pool<connector>> work_pool_;
-  std::vector<std::string> owners_;  // by client
-  std::vector<std::string> names_;   // by client
+  std::vector<std::string> names_;  // by client
 };
 
 }  // namespace lockmark::postgres

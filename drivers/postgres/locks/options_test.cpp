@@ -1,5 +1,3 @@
-#include "drivers/postgres/locks/options.hpp"
-
 #include <gtest/gtest.h>
 
 #include "drivers/postgres/locks/lock_driver.hpp"

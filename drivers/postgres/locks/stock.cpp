@@ -2,72 +2,56 @@
 #include "drivers/postgres/backend.hpp"
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/locks/lock_driver.hpp"
-#include "drivers/postgres/locks/options.hpp"
 #include "drivers/sql/stock_sessions.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
-struct stock_table {
-  std::vector<statement> statements;  // by stock_statement, and then BEGIN
-  key_space keys;
-};
-
-struct stock_opening : opening {
-  const stock_table& stock;
-};
-
 class stock_session : public lock_session {
  public:
-  using connection_type = connection;
-
-  explicit stock_session(const stock_opening& o) : lock_session(o), stock_(o.stock) {}
+  using lock_session::lock_session;
 
  protected:
   task<outcome<std::uint64_t>> execute(connection& c, request r, sql::stock_step next) {
-    const std::string name = stock_.keys.name(r.key);
+    const std::string name = rows_.key(r.key);
     const std::string value = std::to_string(next.value);
     const std::string condition = std::to_string(next.condition);
-    step main = execution(stock_.statements.at(static_cast<std::size_t>(next.what)), name, value,
-                          condition);
+    step main =
+        execution(statements_.at(static_cast<std::size_t>(next.what)), name, value, condition);
     main.count = next.parameters();
-    const statement* const begin = next.begins ? &stock_.statements.back() : nullptr;
+    const statement* const begin = next.begins ? &statements_.back() : nullptr;
     if (next.is_update() && next.in_transaction) {
       send_limited_locally(c, r, main, begin, "statement_timeout");
     } else {
       send_limited(c, r, main, begin, next.is_update() ? "statement_timeout" : "");
     }
-    co_await c.ended(reply_by(r));
-    const answer a = c.answered();
+    const answer a = co_await c.reply(reply_by(r));
     if (!a.done()) co_return failed_write(c, a).without_value<std::uint64_t>();
     if (next.is_update()) co_return a.affected();
     if (next.what != sql::stock_statement::read) co_return std::uint64_t{0};
-    expect_row(a);
+    a.expect_row();
     co_return a.at(0, 1).number(0);
   }
 
  private:
-  const stock_table& stock_;
+  // By stock_statement, and then BEGIN.
+  const std::vector<statement>& statements_ = pool_.connector().prepared();
 };
 
 template <class Session, class... Arguments>
 std::unique_ptr<driver> stock_driver(const driver_setup& setup, concerns about, Arguments... more) {
-  const layout how{.suffix = sql::stock_suffix, .columns = sql::stock_columns};
-  const table rows(setup.run_names, how);
-  const auto stock = std::make_shared<stock_table>(stock_table{{}, setup.run_names.keys});
+  const table rows{setup.run_names, {.suffix = sql::stock_suffix, .columns = sql::stock_columns}};
+  greeting hello{.settings = writing_settings(setup.options)};
   for (std::size_t n = 0; n < sql::stock_statements.size(); ++n) {
-    stock->statements.push_back(
+    hello.prepared.push_back(
         {fmt::format("stock{}", n),
          sql::text_of(static_cast<sql::stock_statement>(n), rows.name(), "$1", "$2", "$3")});
   }
-  stock->statements.push_back({"begin", "BEGIN"});
+  hello.prepared.push_back({"begin", "BEGIN"});
   about.wait_timeout = "statement_timeout";
-  greeting hello{.settings = writing_settings(setup.options)};
-  for (const statement& each : stock->statements) hello.prepared.push_back(&each);
   return std::make_unique<lock_driver>(
-      setup, how, std::move(about), std::move(hello), [stock, more...](const opening& o) {
-        return std::make_unique<Session>(stock_opening{o, *stock}, more...);
-      });
+      setup, rows, std::move(about), std::move(hello),
+      [more...](const opening& o) { return std::make_unique<Session>(o, more...); });
 }
 
 std::unique_ptr<driver> make_lockless(const driver_setup& setup, sql::stock_statement update) {
