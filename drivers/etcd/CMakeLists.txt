@@ -28,7 +28,7 @@ lockmark_library(lm_etcd OPTIMIZE O2 ALSO_IN_DEBUG
     locks/rw.cpp
   COLD_SOURCES admin.cpp connection/channel_login.cpp connection/required_call.cpp
     connection/servers.cpp inspection/keyspace.cpp inspection/member_monitor.cpp
-    inspection/metrics_page.cpp inspection/preflight.cpp inspection/quota.cpp inspection/sampler.cpp
+    inspection/metrics_page.cpp inspection/preflight.cpp inspection/quota.cpp
     locks/driver.cpp
   USES lm_cluster_watch lm_etcd_protocol lm_async lm_tls lm_config)
 

@@ -8,9 +8,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <utility>
 
+#include "drivers/cluster_watch.hpp"
 #include "drivers/etcd/backend.hpp"
 #include "drivers/etcd/connection/leases.hpp"
 #include "drivers/etcd/connection/required_call.hpp"
@@ -18,7 +20,6 @@
 #include "drivers/etcd/inspection/keyspace.hpp"
 #include "drivers/etcd/inspection/member_monitor.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
-#include "drivers/etcd/inspection/sampler.hpp"
 #include "harness/api/server_admin.hpp"
 #include "harness/base/quota_baseline.hpp"
 #include "harness/base/run_id.hpp"
@@ -31,6 +32,100 @@ constexpr const char* removal_note = ".removed";
 // A watch has no reply that marks the end of the history. etcd replays it every 100 ms.
 constexpr duration replay_within = std::chrono::seconds{2};
 constexpr duration brief_wait = std::chrono::milliseconds{250};
+
+void note_status(const member_status& status, server_sample& sample) {
+  const auto name_of = [](std::uint64_t member) { return fmt::format("member {:x}", member); };
+  sample.id = name_of(status.member);
+  if (status.leader != 0) sample.leader = name_of(status.leader);
+  sample.name = sample.id;
+  sample.epoch = status.term;
+  if (status.cluster != 0) sample.cluster = fmt::format("{:x}", status.cluster);
+  if (status.is_learner) sample.read_only = "it is a learner";
+}
+
+// Identifies the etcd member that a connection reaches; see drivers/cluster_watch.hpp.
+//
+// Clusters that were restored from one data directory, or started with the same flags, have the
+// same cluster id. A survey therefore also looks for the run's marker with a linearizable read.
+class sampler final : public server_sampler {
+ public:
+  static constexpr cluster_rules rules{
+      .clients = on_read_only::fail,
+      .evidence = "their cluster ids differ, or a key written to one is missing on another",
+      .remedy = "Use only the voting members of one cluster",
+      .has_lasting_id = true};
+
+  sampler(loop& l, std::string url, std::string marker)
+      : loop_(l),
+        url_(std::move(url)),
+        where_(servers_at(url_)),
+        marker_(std::move(marker)),
+        tasks_(l) {}
+
+  task<server_sample> sample(sample_request request) override {
+    source& s = source_for(request);
+    if (s.to && (request.in_survey || !is_costly() || !s.to->connected())) {
+      std::exchange(s.to, nullptr)->close();
+    }
+    if (!s.to) s.to = channel::open(loop_, tasks_, s.where, 0, uncounted_);
+    server_sample result;
+    const bool up = co_await s.to->connected_at_once(request.deadline);
+    if (!up) {
+      result.failure = s.to->unreachable().what();
+      s.to->close();
+      co_return result;
+    }
+    const time_point halfway = optional_deadline(loop_.now(), request.deadline);
+    std::string reply = co_await optional_call(*s.to, status_path, "", halfway);
+    if (const auto status = read_status(reply)) note_status(*status, result);
+    if (request.in_survey && result.is_writable()) {
+      reply = co_await optional_call(*s.to, range_path, get_request(marker_), request.deadline);
+      if (const auto marker = read_found(reply)) {
+        result.sees_marker = !marker->key.empty();
+      } else {
+        result.unproven = "a member did not answer a read of the run's marker";
+      }
+    }
+    if (!is_costly()) s.to->close();
+    co_return result;
+  }
+
+  // A login costs the server a bcrypt hash.
+  bool is_costly() const override { return !where_.user.empty(); }
+
+  // Must be called last if sample() was called.
+  task<void> close() {
+    for (const source& s : sources_) {
+      if (s.to) s.to->close();
+    }
+    co_await tasks_.join();
+  }
+
+ private:
+  struct source {
+    std::string address;
+    std::size_t host = 0;
+    servers where;  // with one host
+    std::shared_ptr<channel> to{};
+  };
+
+  source& source_for(const sample_request& request) {
+    for (source& s : sources_) {
+      if (s.host == request.host && s.address == request.address) return s;
+    }
+    servers one = one_server_at(url_, request.host, request.address);
+    sources_.push_back({.address = request.address, .host = request.host, .where = std::move(one)});
+    return sources_.back();
+  }
+
+  loop& loop_;
+  const std::string url_;
+  const servers where_;
+  const std::string marker_;
+  scope tasks_;
+  traffic uncounted_;
+  std::list<source> sources_;
+};
 
 class etcd_admin final : public server_admin {
  public:
@@ -156,8 +251,7 @@ class etcd_admin final : public server_admin {
       leases_ = std::make_unique<lease_keeper>(loop_, tasks_, *channel_, uncounted_);
       watches_ = std::make_unique<watch_board>(loop_, *channel_, uncounted_);
     }
-    const bool up = co_await channel_->connected_at_once(deadline);
-    if (!up) throw channel_->unreachable();
+    co_await channel_->require_connection(deadline);
   }
 
   task<found> read(std::string request, time_point deadline) {

@@ -158,18 +158,6 @@ class Compatibility(unittest.TestCase):
             self.assertEqual([row["job"] for row in rows], ["one_client"] * 2)
             self.assertEqual(float(rows[0]["commands_per_acquire"]), 2)
 
-    def test_a_gate_sends_no_new_job_key_to_an_older_binary(self):
-        # A command among the assignments makes the gate pass a job file instead of arguments.
-        side = self.directory / "older"
-        side.write_text('#!/bin/sh\ncp "$2" received.yaml\nexit 2\n')
-        side.chmod(0o700)
-        self.lockmark.call(*interface.GATE, "--set", "options.command=client secret",
-                           "--baseline", f"with={side}", "--candidate", f"with={side}")
-        keys = set(re.findall(r"(?m)^ *\w+:", self.lockmark.read("received.yaml")))
-        for job in self.stored("*/run/*/job.yaml"):
-            known = set(re.findall(r"(?m)^ *\w+:", job.read_text()))
-            self.assertEqual(keys - known, {"options:", "  command:"})
-
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -51,22 +51,23 @@ void channel::check_usable() const {
 }
 
 task<bool> channel::connected_by(time_point deadline) {
-  bool in_time = true;
-  while (in_time && !open_ && !closing_ && useless_.empty()) {
-    in_time = co_await changed_.wait_until(deadline);
+  while (!open_ && !closing_ && useless_.empty()) {
+    if (!co_await changed_.wait_until(deadline)) break;
   }
   check_usable();
   co_return open_;
 }
 
 task<bool> channel::connected_at_once(time_point deadline) {
-  bool in_time = true;
-  while (in_time && !open_ && !closing_ && useless_.empty() &&
-         failed_in_row_ < where_.hosts.size()) {
-    in_time = co_await changed_.wait_until(deadline);
+  while (!open_ && !closing_ && useless_.empty() && failed_in_row_ < where_.hosts.size()) {
+    if (!co_await changed_.wait_until(deadline)) break;
   }
   check_usable();
   co_return open_;
+}
+
+task<void> channel::require_connection(time_point deadline) {
+  if (!co_await connected_at_once(deadline)) throw unreachable();
 }
 
 no_server channel::unreachable() const {

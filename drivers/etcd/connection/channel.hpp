@@ -80,6 +80,8 @@ class channel final : public std::enable_shared_from_this<channel> {
   task<bool> connected_by(time_point deadline);
   // The same, but false as soon as one attempt at each member has failed.
   task<bool> connected_at_once(time_point deadline);
+  // The same, but throws unreachable() instead of returning false.
+  task<void> require_connection(time_point deadline);
   bool connected() const { return open_; }
 
   // `path`: "/etcdserverpb.KV/Txn". Throws no_server for an error that is no outcome of a lock.

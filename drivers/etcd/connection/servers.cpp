@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <stdexcept>
-
+#include "drivers/target_tls.hpp"
 #include "harness/api/driver.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/whole_number.hpp"
@@ -18,16 +17,7 @@ namespace {
 
 // `protocol`: of ALPN; an etcd behind TLS speaks HTTP/1 to those who do not ask for HTTP/2.
 std::shared_ptr<const tls_context> certificates_of(const config::target& t, const char* protocol) {
-  const config::tls_access& tls = t.tls;
-  if (!tls.on) return nullptr;
-  tls_settings settings{tls.ca,          tls.cert, tls.key,         tls.verify,
-                        tls.server_name, protocol, tls.verify_name, tls.key_password};
-  settings.proxied = config::proxied_servers(t);
-  try {
-    return std::make_shared<tls_context>(settings);
-  } catch (const std::runtime_error& wrong) {
-    throw usage_error("{}", wrong.what());
-  }
+  return load_tls(t.tls, config::proxied_servers(t), protocol);
 }
 
 }  // namespace

@@ -142,8 +142,7 @@ task<void> member_monitor::probe(source& s, time_point deadline) {
 task<bool> member_monitor::connect(source& s, time_point deadline) {
   if (!s.to) s.to = channel::open(loop_, tasks_, s.where, 0, uncounted_);
   try {
-    const bool up = co_await s.to->connected_at_once(deadline);
-    if (!up) throw s.to->unreachable();
+    co_await s.to->require_connection(deadline);
   } catch (const no_server& why) {
     if (!s.probed) s.report.failure = why.what();
     co_return false;

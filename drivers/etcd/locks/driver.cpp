@@ -17,6 +17,7 @@
 #include "drivers/etcd/inspection/metrics_page.hpp"
 #include "drivers/etcd/inspection/quota.hpp"
 #include "harness/api/server_work.hpp"
+#include "harness/base/async/cleanup.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/process/process.hpp"
 
@@ -57,10 +58,7 @@ class etcd_driver final : public driver {
     prepare_called_ = true;
     const bool alone = where_->hosts.size() == 1;
     const time_point soon = alone ? deadline : l.now() + (deadline - l.now()) / 4;
-    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
-    co_await monitor.refresh(soon);
-    co_await monitor.close();
-    const auto members = monitor.endpoints();
+    const auto members = co_await inspect_endpoints(l, soon);
     const auto answers = [](const member_report& m) { return m.failure.empty(); };
     if (std::ranges::none_of(members, answers)) throw no_server(members.back().failure);
     description about = describe(members);
@@ -116,24 +114,14 @@ class etcd_driver final : public driver {
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
     auto opened = open_(
         l, who, {where_, run_, keys_, timeout_or_preset(who.session_timeout), watches_ahead_});
-    std::exception_ptr failure;
-    try {
-      co_await opened->connect(who, deadline);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    if (!failure) co_return opened;
-    co_await opened->close();
-    std::rethrow_exception(failure);
+    co_await with_cleanup_on_error(opened->connect(who, deadline), [&] { return opened->close(); });
+    co_return opened;
   }
 
   std::uint64_t connections(const demand& load) const override { return load.instances; }
 
   task<description> identify(loop& l, time_point deadline) override {
-    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
-    co_await monitor.refresh(deadline);
-    co_await monitor.close();
-    co_return describe(monitor.endpoints());
+    co_return describe(co_await inspect_endpoints(l, deadline));
   }
 
   // Sums over all members: each counts only what it received itself.
@@ -167,6 +155,13 @@ class etcd_driver final : public driver {
     if (f) all->push_back(std::move(*f));
   }
 
+  task<std::vector<member_report>> inspect_endpoints(loop& l, time_point deadline) const {
+    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
+    co_await monitor.refresh(deadline);
+    co_await monitor.close();
+    co_return monitor.endpoints();
+  }
+
   task<metrics_page> metrics_of(loop& l, host_port member, time_point deadline) const {
     transport wire{l, where_->secure_http1};
     co_return co_await fetch_metrics(l, wire, std::move(member),
@@ -190,17 +185,12 @@ class etcd_driver final : public driver {
     scope tasks{l};
     traffic uncounted;
     const auto to = channel::open(l, tasks, where, 0, uncounted);
-    std::exception_ptr failure;
-    try {
-      const bool up = co_await to->connected_at_once(deadline);
-      if (!up) throw to->unreachable();
-      co_await what(*to);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    to->close();
-    co_await tasks.join();
-    if (failure) std::rethrow_exception(failure);
+    const auto close = [&] {
+      to->close();
+      return tasks.join();
+    };
+    co_await with_cleanup_on_error(to->require_connection(deadline), close);
+    co_await with_cleanup(what(*to), close);
   }
 
   // Each member raises a TTL to its own minimum, but only the leader ends leases and renews them.
@@ -236,14 +226,8 @@ class etcd_driver final : public driver {
     const std::int64_t ttl_s = co_await ttl_at_leader(l, to, granted, deadline);
     note(all, judge_ttl(asked, std::chrono::seconds(std::min<std::int64_t>(ttl_s, 86'400))));
     const std::string trial = put_request(run_ + "preflight", granted.id);
-    std::exception_ptr failure;
-    try {
-      co_await required_call(l, to, put_path, trial, deadline);
-    } catch (const no_server&) {
-      failure = std::current_exception();
-    }
-    co_await to.call(revoke_path, revoke_request(granted.id), deadline);
-    if (failure) std::rethrow_exception(failure);
+    const auto revoke = [&] { return to.call(revoke_path, revoke_request(granted.id), deadline); };
+    co_await with_cleanup(required_call(l, to, put_path, trial, deadline), revoke);
   }
 
   static description describe(const std::vector<member_report>& members) {
