@@ -13,7 +13,7 @@
 #include "harness/job/job_file.hpp"
 #include "harness/output/junit/junit.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/client_sizing.hpp"
 #include "runner/execution/resource.hpp"

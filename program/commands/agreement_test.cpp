@@ -10,7 +10,7 @@
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/output/html/page.hpp"
 #include "harness/output/metrics/results.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/audit/report/formats.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
@@ -204,8 +204,8 @@ TEST_P(agreement, of_a_run_and_its_row) {
   const verdicts::verdict verdict = report::row_of(run).verdict();
   const std::string start = verdict.main_fact() ? verdict.answer() : verdict.word();
   EXPECT_THAT(start, HasSubstr(verdict.word()));
-  for (const std::string& text : {report::run_summary_terminal(run, 200, marked),
-                                  report::run_brief(run, "/nowhere", "", 200, marked)}) {
+  for (const std::string& text :
+       {report::run_text(run, 200, marked), report::run_screen(run, 200, marked)}) {
     EXPECT_THAT(text, HasSubstr("<" + expected_.color + ">" + start));
     EXPECT_EQ(has(text, "<good>"), expected_.grade == "pass");
   }

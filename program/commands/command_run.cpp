@@ -13,7 +13,7 @@
 #include "harness/output/html/page.hpp"
 #include "harness/output/junit/junit.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"

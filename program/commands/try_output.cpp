@@ -3,21 +3,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 #include "harness/analysis/verdict/run_ledger.hpp"
-#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/output.hpp"
 #include "harness/output/rows/row.hpp"
 #include "harness/output/run/hold_timeline.hpp"
 #include "harness/output/sheet/parts.hpp"
-#include "harness/output/text/wrap.hpp"
 #include "harness/output/verdict_view.hpp"
 
 namespace lockmark::cli {
 namespace {
 
+constexpr std::size_t widest_demo = 100;
 constexpr const char* try_setting =
     "Clients share a Redis lock with a 2 s lease. Its holder is paused for 2.5 s.";
 constexpr const char* try_lesson =
@@ -81,34 +81,11 @@ played_scene scene_of_run(const try_scene& scene, const report::recorded_run& ru
   return {&scene, found, result, holders_around_pause(run)};
 }
 
-void add_try_answer(const std::vector<played_scene>& played, const std::string& next_command,
-                    report::sheet& to) {
-  if (!to.verdict.is_green()) return;
-  const bool is_usual = std::ranges::all_of(played, &played_scene::is_as_expected);
-  report::sheet_section& answer = to.add_section();
-  answer.add({is_usual ? try_lesson
-                       : "This is not the usual result. A busy machine can shift the pause."});
-  answer.add({.text = "Test your own server:", .command = next_command});
-}
-
-void fill_try(const std::vector<played_scene>& played, const std::string& next_command,
-              report::sheet& to) {
-  to.title = "How a Redis lock ends up with two holders";
-  to.add_section().add({fmt::format(
-      "{} Garbage collection or a VM migration can cause such a pause.", try_setting)});
-  for (const played_scene& p : played) {
-    report::sheet_section& section = to.add_section(p.scene->title);
-    section.add_timeline({p.result, p.holders.lanes});
-    if (p.is_as_expected()) section.add({p.scene->explanation});
-  }
-  add_try_answer(played, next_command, to);
-}
-
 // Draws all scenes as one timeline, so that they share the lane of the pause and the axis.
-std::string scenes_on_one_axis(const std::vector<played_scene>& played,
-                               const report::terminal& on) {
+std::vector<std::string> scenes_on_one_axis(const std::vector<played_scene>& played,
+                                            std::size_t width, const report::style& look) {
   report::sheet_timeline all;
-  std::map<std::size_t, std::string> headings;  // by the lane that they precede
+  std::map<std::size_t, std::vector<std::string>> headings;  // by the lane that they precede
   for (const played_scene& p : played) {
     std::vector<report::timeline_lane> lanes = p.holders.lanes;
     if (has_span(p.holders, report::span_kind::fault)) {
@@ -116,31 +93,42 @@ std::string scenes_on_one_axis(const std::vector<played_scene>& played,
       lanes.erase(lanes.begin());
     }
     const report::tone shade = report::tone_of_lock(verdicts::conclude(p.obligations));
-    headings[all.lanes.size()] +=
-        fmt::format("{}: {}\n", p.scene->title, on.look.paint(p.result, shade));
+    headings[all.lanes.size()].push_back(
+        fmt::format("{}: {}", p.scene->title, look.paint(p.result, shade)));
     all.lanes.insert(all.lanes.end(), lanes.begin(), lanes.end());
   }
   for (report::timeline_lane& lane : all.lanes) lane.name.insert(0, "   ");
-  const std::string picture = report::timeline_text(all, on.width, on.look);
-  std::string text = headings[0];
+  const std::string picture = report::timeline_text(all, width, look);
+  std::vector<std::string> lines = headings[0];
   std::size_t lane = 0;
   for (const std::string_view line : lockmark::split(picture, '\n')) {
-    text += fmt::format("{}\n{}", line, headings[++lane]);
+    lines.emplace_back(line);
+    lines.append_range(headings[++lane]);
   }
-  return text;
+  return lines;
 }
 
-std::string try_text(const std::vector<played_scene>& played, const std::string& next_command,
-                     const report::terminal& on, const verdicts::verdict& v) {
-  constexpr std::size_t widest = 100;
-  const std::size_t width = std::min(on.width, widest);
-  report::sheet rest{.made_for = report::medium::terminal, .verdict = v};
-  (on.is_brief ? add_try_answer : fill_try)(played, next_command, rest);
-  report::add_verdict(rest);
-  std::string text = sheet_terminal(rest, width, on.look);
-  if (!on.is_brief) return text;
-  return fmt::format("{}\n\n{}\n{}", joined(report::wrapped(try_setting, width), {}, "\n"),
-                     scenes_on_one_axis(played, on), text);
+void fill_try(const std::vector<played_scene>& played, const std::string& next_command,
+              report::sheet& to) {
+  to.title = "How a Redis lock ends up with two holders";
+  to.most_columns = widest_demo;
+  to.add_section().add(
+      {.text = fmt::format("{} Garbage collection or a VM migration can cause such a pause.",
+                           try_setting),
+       .brief = try_setting});
+  to.add_section("", false, report::medium::summary)
+      .add_figure({std::bind_front(scenes_on_one_axis, played)});
+  for (const played_scene& p : played) {
+    report::sheet_section& section = to.add_section(p.scene->title, false, report::medium::full);
+    section.add_timeline({p.result, p.holders.lanes});
+    if (p.is_as_expected()) section.add({p.scene->explanation});
+  }
+  if (!to.verdict.is_green()) return;
+  const bool is_usual = std::ranges::all_of(played, &played_scene::is_as_expected);
+  report::sheet_section& answer = to.add_section();
+  answer.add({is_usual ? try_lesson
+                       : "This is not the usual result. A busy machine can shift the pause."});
+  answer.add({.text = "Test your own server:", .command = next_command});
 }
 
 }  // namespace
@@ -179,9 +167,6 @@ report::output try_output(const std::vector<report::recorded_run>& runs,
     }
   }
   demo.fill = [=](report::sheet& to) { fill_try(played, next_command, to); };
-  demo.text = [=](const report::terminal& on, const verdicts::verdict& v) {
-    return try_text(played, next_command, on, v);
-  };
   return demo;
 }
 

@@ -22,12 +22,9 @@ std::vector<finding_rule> finding_rules() {
   // The cases of an audit have ids that users select them by.
   const std::vector<std::string_view> with_other_ids{"studies/audit/", "harness/base/run_id.hpp"};
   // These read the text of users and of the kernel, or only lay a text out.
-  const std::vector<std::string_view> with_other_texts{"harness/job/",
-                                                       "harness/measure/host/host.cpp",
-                                                       "program/commands/help/",
-                                                       "runner/console/wrap.cpp",
-                                                       "harness/output/text/run_numbers.cpp",
-                                                       "studies/table/rows/footnotes.cpp"};
+  const std::vector<std::string_view> with_other_texts{
+      "harness/job/", "harness/measure/host/host.cpp", "program/commands/help/",
+      "runner/console/wrap.cpp", "studies/table/rows/footnotes.cpp"};
   return {
       {"id",
        std::regex(R"re((\b|_)id("\)|"\]|"\}\))?( [=!]= "|\.(starts_with|ends_with|find)\("))re"

@@ -61,6 +61,17 @@ json content_of(const run_record& run) {
   return encode(run);
 }
 
+string deadlocks_section::plain_text() const {
+  const auto has_digit_at = [this](std::size_t i) {
+    return i < text.size() && text[i] >= '0' && text[i] <= '9';
+  };
+  string plain;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != ',' || !has_digit_at(i - 1) || !has_digit_at(i + 1)) plain += text[i];
+  }
+  return plain;
+}
+
 string value_named(const named<string>& all, std::string_view name) {
   const auto found = std::ranges::find(all, name, &named<string>::value_type::first);
   return found == all.end() ? "" : found->second;

@@ -341,6 +341,8 @@ struct deadlocks_section {
   vector<member> cycle;
   string text;
   LOCKMARK_FIELDS(cycles, aborted_attempts, cycle, text)
+
+  string plain_text() const;  // without the separators in its numbers
 };
 
 struct writes_section {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_bottleneck.hpp"
@@ -175,6 +176,16 @@ std::vector<std::string> texts_of(const std::vector<message>& all, language in) 
   std::vector<std::string> texts;
   for (const message& m : all) texts.push_back(text_of(m, in));
   return texts;
+}
+
+message with_grouped_digits(message m) {
+  const std::vector<numeral> printed = printed_arguments(m, language::english);
+  for (auto&& [a, n] : std::views::zip(m.arguments, printed)) {
+    if (!a.number || n.digits.contains('.')) continue;
+    a.digits = (a.text = with_separators(n.digits)).size();
+    a.text += n.unit;
+  }
+  return m;
 }
 
 std::vector<std::string> stored_values(const message& m) {

@@ -49,6 +49,9 @@ void erase_findings(std::vector<message>& all, finding_type t);
 std::string text_of(const message& m, language in = language::english);
 std::vector<std::string> texts_of(const std::vector<message>& all, language in = language::english);
 
+// The same message, with its whole numbers printed as "1,234".
+message with_grouped_digits(message m);
+
 // A message is stored as its id and these values.
 std::vector<std::string> stored_values(const message& m);
 // For the readers of stored formats. The id may be unknown, and the values need not fit it.

@@ -7,9 +7,9 @@
 #include "harness/output/html/page_data.hpp"
 #include "harness/output/html/template.hpp"
 #include "harness/output/run/hold_timeline.hpp"
+#include "harness/output/run/run_sheet.hpp"
 #include "harness/output/sheet/shell.hpp"
 #include "harness/output/text/escape.hpp"
-#include "harness/output/text/run_numbers.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -57,15 +57,17 @@ std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
   return lines;
 }
 
-// A run that is not shown in full has a timeline only for an overlap.
+// A run that is not shown in full has no folded sections, and a timeline only for an overlap.
 std::string run_markup(const subject& s, const json& data, bool in_full) {
   constexpr std::size_t most_holders = 8;
+  sheet facts;
+  run_output(s.run).fill(facts);
+  if (!in_full) std::erase_if(facts.sections, std::mem_fn(&sheet_section::is_folded));
   sheet_timeline holders = hold_timeline(s.run, most_holders);
-  sheet_section picture;
   if (in_full || has_span(holders, span_kind::overlap)) {
-    picture.add_timeline(std::move(holders));
+    facts.sections.emplace(facts.sections.begin() + 1)->add_timeline(std::move(holders));
   }
-  return filled("run", data) + section_html(picture) + filled("run_details", data);
+  return filled("run", data) + page_of(std::move(facts)).main + filled("run_details", data);
 }
 
 }  // namespace
@@ -104,7 +106,7 @@ std::string page(const std::vector<fs::path>& runs) {
 }
 
 std::string filled(std::string_view name, const json& data) {
-  return templates::filled({templates, markup_text, formatted_for_run}, name, data);
+  return templates::filled({templates, markup_text, formatted}, name, data);
 }
 
 }  // namespace lockmark::report::html

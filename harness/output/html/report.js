@@ -36,7 +36,7 @@
   // The page of a single run links to each of its sections.
   const fillNavigation = (nav) => {
     for (const heading of document.querySelectorAll('h2')) {
-      const section = heading.closest('section, details');
+      const section = heading.closest('section, details') ?? heading;
       section.id = heading.textContent.toLowerCase().replaceAll(' ', '-');
       nav.append(report.element('a', { href: `#${section.id}` }, heading.textContent));
     }

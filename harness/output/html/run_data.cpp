@@ -6,14 +6,9 @@
 #include "harness/base/strings.hpp"
 #include "harness/output/html/page_data.hpp"
 #include "harness/output/rows/cause.hpp"
-#include "harness/output/run/load_text.hpp"
-#include "harness/output/run/node_text.hpp"
-#include "harness/output/run/run_text.hpp"
-#include "harness/output/run/server_cpu_text.hpp"
-#include "harness/output/run/wait_text.hpp"
-#include "harness/output/run/what_if_text.hpp"
+#include "harness/output/run/facts.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "harness/output/sheet/shell.hpp"
-#include "harness/output/text/run_numbers.hpp"
 #include "harness/output/text/text.hpp"
 #include "harness/output/verdict_view.hpp"
 
@@ -45,9 +40,7 @@ struct quantile {
 quantile quantile_of(const subject& s, const stored::latencies& of, double q) {
   const auto entry = std::ranges::find(of.quantiles, q, &stored::quantile::q);
   if (entry == of.quantiles.end()) return {};
-  if (entry->refused) return {time_text(time_value{.refused = true})};
-  const bool is_bound = s.in_table.bound && s.in_table.affected.includes_quantile(q);
-  return {time_text(entry->value_ns, is_bound), interval_of(*entry)};
+  return {quantile_text(s.in_table, *entry), entry->refused ? "-" : interval_of(*entry)};
 }
 
 json quantile_rows(const subject& s) {
@@ -236,12 +229,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   if (const auto& cause = s.run.verdict.cause) std::erase(of_figures, *cause);
   data["figure_reasons"] = texts_of(of_figures);
-  data.update(load_data(s.run));
-  data.update(wait_data(s.run));
-  data["node_text"] = node_text(s.run);
-  data["server_cpu_text"] = server_cpu_text(s.run);
-  data["server_cpu_method"] = server_cpu_method(s.run);
-  data["experiment"] = what_if_data(s.run);
+  data["has_writes"] = s.run.has_writes();
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s.run.safety, data);

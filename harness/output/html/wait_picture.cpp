@@ -7,7 +7,7 @@
 
 #include "harness/base/strings.hpp"
 #include "harness/output/html/page_data.hpp"
-#include "harness/output/run/wait_text.hpp"
+#include "harness/output/run/waits.hpp"
 #include "harness/output/text/text.hpp"
 
 namespace lockmark::report::html {

@@ -3,12 +3,15 @@
 
 #include "harness/output/junit/junit.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/run_sheet.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "harness/output/text/formats.hpp"
 #include "harness/output/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
+
+constexpr std::size_t report_width = 100;
 
 void add_properties(const recorded_run& run, test_case& to) {
   const auto add = [&to](const std::string& name, const json& value) {
@@ -61,7 +64,7 @@ test_case test_case_of(const recorded_run& run) {
     c.properties.emplace_back("top_error", r.top_error);
     c.properties.emplace_back("top_error_count", fmt::to_string(r.top_error_count));
   }
-  c.report = run_summary_terminal(run);
+  c.report = render(run_output(run), "text", {report_width});
   return c;
 }
 

@@ -10,7 +10,6 @@
 #include "harness/job/values/quantity.hpp"
 #include "harness/output/rows/figures.hpp"
 #include "harness/output/rows/operations.hpp"
-#include "harness/output/text/run_numbers.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -180,7 +179,7 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
                      r.censored         ? "> "
                      : r.is_upper_bound ? "<= "
                                         : "",
-                     report::with_plain_numbers(report::value_text(f, *r.value)),
+                     report::value_text(f, *r.value, 2, report::digit_form::plain),
                      censoring_note(t, r), failure_clause(t),
                      quotes_error ? "; most common error: " + error.front().text : "");
 }

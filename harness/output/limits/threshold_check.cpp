@@ -4,7 +4,6 @@
 #include "harness/job/job.hpp"
 #include "harness/output/rows/operations.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/text/run_numbers.hpp"
 #include "harness/output/text/text.hpp"
 
 namespace lockmark::gate {
@@ -187,7 +186,7 @@ verdicts::obligation check_limit(const threshold& given, const report::recorded_
   if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
   const std::string was =
       fmt::format("{} was {}", limit.metric(),
-                  report::with_plain_numbers(report::cell_text(f, summary[f.name])));
+                  report::cell_text(f, summary[f.name], false, report::digit_form::plain));
   if (broken || !is_met_despite_noise(limit, summary, whole)) {
     const char* const why =
         whole.verdict.noise && whole.verdict.noise->source == "load_generator"

@@ -7,8 +7,8 @@
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
 #include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -47,7 +47,7 @@ TEST(caveats, apply_to_the_metrics_that_they_affect) {
 }
 
 TEST(caveats, apply_per_metric_in_the_report_of_one_run) {
-  EXPECT_THAT(run_summary_terminal(limited_by("hiccups"), 300),
+  EXPECT_THAT(run_text(limited_by("hiccups"), 300),
               testing::AllOf(testing::ContainsRegex("response   p50 [0-9].* p90 <= "),
                              testing::ContainsRegex("rate       [0-9]")));
 }

@@ -559,27 +559,30 @@ reading recovery_of(const stored::fault& fault) {
   return {.value = ns, .is_upper_bound = ns - fault.blocked_ns.value_or(ns) > check::prompt_ns};
 }
 
-std::string cell_text(const figure& f, const reading& r, bool bound) {
+std::string cell_text(const figure& f, const reading& r, bool bound, digit_form form) {
   if (!r.value) return "-";
   switch (f.in) {
     case unit::time:
       return time_text(time_value{std::llround(*r.value), r.censored, r.refused},
                        bound || r.is_upper_bound);
-    case unit::rate: return fmt::format("{}{}", bound ? ">= " : "", rate_text(*r.value));
+    case unit::rate: return fmt::format("{}{}", bound ? ">= " : "", rate_text(*r.value, form));
     case unit::share:
     case unit::number:
-    case unit::count: return value_text(f, *r.value);
+    case unit::count: return value_text(f, *r.value, 2, form);
   }
   return "?";
 }
 
-std::string value_text(const figure& f, double value, int decimals) {
+std::string value_text(const figure& f, double value, int decimals, digit_form form) {
   switch (f.in) {
     case unit::time: return duration_text(std::llround(value));
-    case unit::rate: return fmt::format("{}/s", rate_text(value));
+    case unit::rate: return fmt::format("{}/s", rate_text(value, form));
     case unit::share: return share_text(value);
     case unit::number: return fmt::format("{:.{}f}", value, decimals);
-    case unit::count: return with_separators(fmt::format("{:.0f}", value));
+    case unit::count: {
+      const std::string whole = fmt::format("{:.0f}", value);
+      return form == digit_form::plain ? whole : with_separators(whole);
+    }
   }
   return "?";
 }

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "harness/analysis/stored/run_record.hpp"
+#include "harness/output/text/text.hpp"
 
 namespace lockmark::report {
 
@@ -168,9 +169,11 @@ struct call_counts {
 call_counts calls_of(const stored::run_record& run);
 
 // In a table: "1.2 ms", "> 1.0 s", "refused", "-". As a bound, ">= 1,234" and "<= 1.2 ms".
-std::string cell_text(const figure& f, const reading& r, bool bound = false);
+std::string cell_text(const figure& f, const reading& r, bool bound = false,
+                      digit_form form = digit_form::grouped);
 // On its own: "1.2 ms", "8,200/s", "52 %", "2.00".
-std::string value_text(const figure& f, double value, int decimals = 2);
+std::string value_text(const figure& f, double value, int decimals = 2,
+                       digit_form form = digit_form::grouped);
 // For programs: a number, "> N", or null.
 nlohmann::ordered_json value_json(const figure& f, const reading& r);
 

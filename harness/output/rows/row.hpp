@@ -132,6 +132,7 @@ struct row {
   reading& operator[](metric_name name);
   std::uint64_t samples() const;
   bool is_bound(const figure& f) const { return bound && affected.includes(f); }
+  bool is_bound_at(double quantile) const { return bound && affected.includes_quantile(quantile); }
   bool may_be_better(const figure& f) const {
     return is_bound(f) || (*this)[f.name].is_upper_bound;
   }

@@ -29,7 +29,7 @@ const char* cell_class(tone shade) {
 }
 
 json text_block(const sheet_text& t) {
-  constexpr std::array roles{"paragraph", "headline", "item", "line", "note", "line"};
+  constexpr std::array roles{"paragraph", "headline", "item", "line", "note", "fact"};
   return {{"role", roles.at(static_cast<std::size_t>(t.role))},
           {"label", t.label},
           {"text", t.text},

@@ -11,6 +11,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/output/output.hpp"
 #include "harness/output/rows/row.hpp"
+#include "harness/output/run/run_sheet.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "harness/output/text/formats.hpp"
 #include "harness/output/text/wrap.hpp"
@@ -18,6 +19,19 @@
 namespace lockmark::report {
 
 inline constexpr std::array all_formats{"text", "md", "html", "json", "csv", "junit"};
+
+inline std::string run_text(const recorded_run& run, std::size_t width = 100,
+                            const style& look = {}) {
+  return render(run_output(run), "text", {width, look});
+}
+
+inline std::string run_screen(const recorded_run& run, std::size_t width, const style& look = {}) {
+  return render(run_output(run), "text", {width, look, true});
+}
+
+inline std::string run_markdown(const recorded_run& run) {
+  return render(run_output(run), "md");
+}
 
 inline int exit_status_of(const output& result) {
   return verdicts::conclude(result.obligations).exit_status();

@@ -2,6 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <cmath>
+
+#include "harness/base/strings.hpp"
 #include "harness/output/text/text.hpp"
 
 namespace lockmark::report {
@@ -26,7 +29,9 @@ std::string shown(const json& value, const char* unknown) {
 }
 
 std::string shown_number(const std::optional<double>& value, int decimals) {
-  return value ? fmt::format("{:.{}f}", *value, decimals) : "-";
+  if (!value) return "-";
+  const bool shows_as_zero = *value <= 0 && *value > -0.5 * std::pow(10, -decimals);
+  return fmt::format("{:.{}f}", shows_as_zero ? 0.0 : *value, decimals);
 }
 
 std::string shown_share(const std::optional<double>& value) {
@@ -48,16 +53,17 @@ std::optional<std::string> formatted(const std::string& format, const json& valu
   const auto number = value.is_number() ? std::optional(value.get<double>()) : std::nullopt;
   const auto time = [&value] { return stored::decode<std::optional<time_value>>(value); };
   if (format == "text") return shown(value);
-  if (format == "value") return shown(value, "-");
-  if (format == "count") return std::to_string(count_of(value));
+  if (format == "value")
+    return value.is_number_integer() ? with_separators(shown(value)) : shown(value, "-");
+  if (format == "count") return with_separators(count_of(value));
   if (format == "share") return shown_share(number);
   if (format == "time") return time_text(time());
   if (format == "own_time" || format == "own_median" || format == "own_quantile") {
     const double q = format == "own_median" ? 0.5 : format == "own_time" ? 1 : real_of(get("q"));
     return time_text(time(), is_true(get("bound")) && q >= real_of(get("bound_from")));
   }
-  if (format == "s") return fmt::format("{:.1f}", real_of(value) / 1e9);
-  if (format == "seconds") return fmt::format("{:.2f}", real_of(value) / 1e9);
+  if (format == "s") return shown_number(real_of(value) / 1e9, 1);
+  if (format == "seconds") return shown_number(real_of(value) / 1e9, 2);
   if (format == "ms") return number ? shown_number(*number / 1e6, 3) : "-";
   if (format == "quantile") return name_of_quantile(real_of(value));
   if (format.size() == 3 && format[0] == '.') return shown_number(number, format[1] - '0');

@@ -29,6 +29,15 @@ std::string rate_text(double per_s) {
   return rate_numeral(per_s).text();
 }
 
+std::string rate_text(double per_s, digit_form form) {
+  if (form == digit_form::plain && per_s >= 100) return fmt::format("{:.0f}", per_s);
+  return rate_text(per_s);
+}
+
+std::string count_text(std::uint64_t count, digit_form form) {
+  return form == digit_form::plain ? std::to_string(count) : with_separators(count);
+}
+
 std::string share_text(double share) {
   return share_numeral(share).text();
 }

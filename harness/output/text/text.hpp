@@ -15,6 +15,10 @@ namespace lockmark::report {
 
 using stored::time_value;
 
+// A run's full report and the sentences about limits have plain digits, because scripts parse them.
+enum class digit_form : std::uint8_t { grouped, plain };
+
+std::string count_text(std::uint64_t count, digit_form form);
 // "853 ns", "12.3 us", "1.2 ms", "1.0 s": three digits, and from 100 on no decimals.
 std::string duration_text(std::int64_t ns);
 // "1.2 ms"; "> 1.0 s" if censored; "refused"; "<= 1.2 ms" as a bound; "-" without a value.
@@ -23,6 +27,7 @@ std::string time_text(const std::optional<time_value>& t, bool bound = false);
 std::string ns_text(const std::optional<double>& ns);
 // "1,234", "56.7", "0.123".
 std::string rate_text(double per_s);
+std::string rate_text(double per_s, digit_form form);
 // "99.98 %"; only exactly 0 and 1 are shown as "0 %" and "100 %".
 std::string share_text(double share);
 // The change that multiplies a value by `ratio`: "+3.1 %" or "-12 %", and from a factor of two on

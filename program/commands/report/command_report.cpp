@@ -11,7 +11,7 @@
 #include "harness/output/data/timeline.hpp"
 #include "harness/output/html/page.hpp"
 #include "harness/output/junit/junit.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/run_sheet.hpp"
 #include "program/commands/report/saved_result.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"
@@ -126,10 +126,8 @@ std::string report_of_runs(const context& c, const report_options& g,
   for (const std::filesystem::path& path : paths) runs.push_back(report::read_run(path));
   if (g.format == "faults") return rendered_report(fault_result(runs, {}, {}), g);
   if (g.format == "junit") return junit_of_runs(runs);
-  if (runs.size() == 1 && g.format == "text" && !g.out.empty()) {
-    constexpr std::size_t width_of_a_file = 200;
-    return report::run_summary_terminal(runs[0], width_of_a_file);
-  }
+  if (runs.size() == 1 && g.format == "text" && !g.out.empty())
+    return rendered_report(report::run_output(runs[0]), g);
   if (runs.size() == 1) return run_report(c, runs[0], paths[0], g.format, g.verbose);
 
   std::vector<report::row> rows;

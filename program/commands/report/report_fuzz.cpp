@@ -11,7 +11,8 @@
 #include "harness/output/junit/junit.hpp"
 #include "harness/output/rows/read.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/run_sheet.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "harness/output/text/markdown.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/table.hpp"
@@ -94,8 +95,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   tell([&] { assert(row_of(run).run == run.name); });
   tell([&] { assert(!verdict_sentence(run).empty()); });
-  tell([&] { assert(!run_summary_terminal(run).empty()); });
-  tell([&] { assert(run_markdown(run).size() <= most_markdown_bytes); });
+  tell([&] { assert(!render(run_output(run), "text").empty()); });
+  tell([&] { assert(!render(run_output(run), "text", {80, {}, true}).empty()); });
+  tell([&] { assert(render(run_output(run), "md").size() <= most_markdown_bytes); });
   tell([&] { junit_xml({test_case_of(run)}); });
   tell([&] { render(faults_output({run}, {}), "md"); });
   tell([&] {

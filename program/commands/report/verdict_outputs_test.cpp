@@ -6,7 +6,8 @@
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/output/junit/junit.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/verdict_text.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/table.hpp"
@@ -43,8 +44,8 @@ TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
   run::sample_run s;
   s.r.totals.errors.add("session expired", 2);
   const recorded_run one{"one", run::to_json(s.r)};
-  EXPECT_THAT(run_summary_terminal(one), HasSubstr("valid, but with errors"));
-  EXPECT_THAT(run_summary_terminal(one), HasSubstr("2 x session expired"));
+  EXPECT_THAT(run_text(one), HasSubstr("valid, but with errors"));
+  EXPECT_THAT(run_text(one), HasSubstr("2 x session expired"));
   EXPECT_THAT(table_csv({row_of(one)}), HasSubstr(",ok,2,session expired,2"));
 }
 
@@ -142,7 +143,7 @@ TEST(verdict_outputs, a_split_target_is_not_held_even_in_a_released_run) {
 
 TEST(verdict_outputs, state_the_share_that_was_checked) {
   run::sample_run s;
-  EXPECT_THAT(run_summary_terminal({"all", run::to_json(s.r)}), Not(HasSubstr("checked")));
+  EXPECT_THAT(run_text({"all", run::to_json(s.r)}), Not(HasSubstr("checked")));
   s.r.job.keys = *config::parse_key_choice("uniform(1000)");
   s.r.found.coverage = {.narrowed_ns = s.r.window_start_ns,
                         .stopped_ns = {},
@@ -151,7 +152,7 @@ TEST(verdict_outputs, state_the_share_that_was_checked) {
                         .unchecked_grants = 3};
   const recorded_run one{"one", run::to_json(s.r)};
   for (const std::string& text :
-       {run_markdown(one), run_brief(one, "/nowhere", "", 400, {}), table_csv({row_of(one)}),
+       {run_markdown(one), run_screen(one, 400, {}), table_csv({row_of(one)}),
         table_markdown({row_of(one)}, language::english), junit_xml({test_case_of(one)}),
         render(faults_output({one}, {}), "md")}) {
     EXPECT_THAT(text, HasSubstr("1.00 % of the keys and 25.0 % of the grants"));
@@ -163,8 +164,8 @@ TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {
   run::sample_run s;
   s.r.found.stale_tokens = 2;
   const recorded_run one{"one", run::to_json(s.r)};
-  for (const std::string& text : {render(faults_output({one}, {}), "text"),
-                                  runs_markdown({row_of(one)}), run_summary_terminal(one)}) {
+  for (const std::string& text :
+       {render(faults_output({one}, {}), "text"), runs_markdown({row_of(one)}), run_text(one)}) {
     EXPECT_THAT(text, HasSubstr("fencing token"));
     EXPECT_THAT(text, Not(HasSubstr("overlapped")));
   }

@@ -8,7 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/output/data/record.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/report/report_ledger.hpp"

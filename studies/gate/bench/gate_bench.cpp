@@ -10,7 +10,7 @@
 #include "harness/output/provenance.hpp"
 #include "harness/output/rows/cause.hpp"
 #include "harness/output/rows/row.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/run/verdict_text.hpp"
 #include "runner/execution/resource.hpp"
 #include "runner/servers/any_server.hpp"
 #include "studies/gate/evidence/metrics.hpp"

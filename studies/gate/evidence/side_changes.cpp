@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/stats/median.hpp"
-#include "harness/output/run/wait_text.hpp"
+#include "harness/output/run/waits.hpp"
 #include "harness/output/text/text.hpp"
 
 namespace lockmark::gate {

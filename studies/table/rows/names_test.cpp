@@ -2,8 +2,8 @@
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/output/junit/junit.hpp"
-#include "harness/output/run/run_text.hpp"
 #include "harness/output/testing/edited.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
@@ -89,11 +89,11 @@ TEST(provenance, says_if_no_server_version_was_reported) {
 TEST(run_summary, names_the_client_and_its_setup_within_80_columns) {
   const recorded_run one =
       run_of_file("a.py", "a \033[2J label that is long enough to make the title of the run wrap");
-  for (const std::string& text : {run_summary_terminal(one, 80), run_brief(one, "", "", 80)}) {
+  for (const std::string& text : {run_text(one, 80), run_screen(one, 80)}) {
     expect_lines_fit(text, 80);
     EXPECT_THAT(text, AllOf(Not(HasSubstr("exec/lock")), Not(HasSubstr("\033"))));
   }
-  EXPECT_THAT(run_summary_terminal(one, 80),
+  EXPECT_THAT(run_text(one, 80),
               AllOf(HasSubstr("2026-11-21"), HasSubstr("EPYC"), HasSubstr("7.0.15")));
 }
 

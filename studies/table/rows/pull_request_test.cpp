@@ -5,7 +5,7 @@
 
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 #include "harness/output/text/markdown.hpp"
 #include "studies/table/rows/table.hpp"

@@ -6,7 +6,7 @@
 
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
-#include "harness/output/run/run_text.hpp"
+#include "harness/output/testing/rendered.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/rows/table.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
@@ -29,7 +29,7 @@ std::string without_marks(std::string text) {
 }
 
 std::string summary(const run::result& r, const style& look) {
-  return run_summary_terminal({"first", run::to_json(r)}, 100, look);
+  return run_text({"first", run::to_json(r)}, 100, look);
 }
 
 TEST(style, paints_only_where_it_knows_how) {
@@ -49,7 +49,7 @@ TEST(style, of_the_verdict) {
   s.r.verdict.valid = false;
   EXPECT_THAT(summary(s.r, marks), HasSubstr("figures    <doubtful>INVALID"));
   const auto running = run::to_json_while_running(run::sample_run{}.known());
-  EXPECT_THAT(run_summary_terminal({"first", running}, 100, marks),
+  EXPECT_THAT(run_text({"first", running}, 100, marks),
               HasSubstr("verdict    <doubtful>unknown"));
 }
 

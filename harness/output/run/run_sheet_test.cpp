@@ -1,6 +1,4 @@
 // One run as text for a person.
-#include "harness/output/run/run_text.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,6 +9,8 @@
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/output/rows/row.hpp"
+#include "harness/output/run/verdict_text.hpp"
+#include "harness/output/testing/rendered.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -20,7 +20,7 @@ using testing::HasSubstr;
 using testing::Not;
 
 std::string summary(const run::result& r, std::size_t width = 200) {
-  return run_summary_terminal({"first", run::to_json(r)}, width);
+  return run_text({"first", run::to_json(r)}, width);
 }
 
 // Verdict, figures of every kind, and the harness's own.
@@ -170,7 +170,7 @@ TEST(run_text, keeps_the_released_line_labels) {
 // The text for a killed run says only that.
 TEST(run_text, killed_run) {
   const std::string text =
-      run_summary_terminal({"first", run::to_json_while_running(run::sample_run{}.known())});
+      run_text({"first", run::to_json_while_running(run::sample_run{}.known())});
   EXPECT_THAT(text, AllOf(HasSubstr("unknown: the run has not ended yet, or was killed"),
                           HasSubstr("INCOMPLETE"), HasSubstr("no attempts")));
 }
@@ -209,8 +209,7 @@ TEST(run_text, unknown_without_a_reason) {
 TEST(run_text, damaged_run) {
   nlohmann::ordered_json content = run::to_json(run::sample_run{}.r);
   content.erase("durations");
-  EXPECT_THROW(run_summary_terminal({"first", content}), usage_error);
-  EXPECT_THROW(run_markdown({"first", content}), usage_error);
+  EXPECT_THROW(run_in(content.dump(), "first/run.json"), usage_error);
 }
 
 }  // namespace

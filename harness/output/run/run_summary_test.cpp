@@ -7,10 +7,7 @@
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/analysis/testing/sample_result.hpp"
 #include "harness/analysis/verdict/run_ledger.hpp"
-#include "harness/output/run/run_screen.hpp"
-#include "harness/output/run/run_text.hpp"
 #include "harness/output/testing/rendered.hpp"
-#include "harness/output/text/run_numbers.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -21,7 +18,7 @@ using testing::HasSubstr;
 using testing::Not;
 
 std::string one_screen(const json& content) {
-  std::string text = run_brief({"first", content}, "/nowhere", "", 80);
+  std::string text = run_screen({"first", content}, 80);
   EXPECT_LE(std::ranges::count(text, '\n'), 20) << text;
   expect_lines_fit(text, 80);
   return text;
@@ -35,17 +32,17 @@ json with_limit(const run::result& r, verdicts::state is, const char* why) {
   return stored::content_of(record);
 }
 
-TEST(run_brief, has_separators_unlike_the_full_report) {
+TEST(run_summary, has_separators_unlike_the_full_report) {
   run::sample_run s;
   s.r.found.grants = 60'000;
   const json content = run::to_json(s.r);
   EXPECT_THAT(one_screen(content), AllOf(HasSubstr("12,000 grants/s"), HasSubstr("5,020 attempts"),
                                          EndsWith("  result        PASS\n")));
-  EXPECT_THAT(run_summary_terminal({"first", content}),
+  EXPECT_THAT(run_text({"first", content}),
               AllOf(HasSubstr("12000 grants/s"), Not(testing::ContainsRegex("[0-9],[0-9]"))));
 }
 
-TEST(run_brief, shows_every_kind_of_problem_on_one_screen) {
+TEST(run_summary, shows_every_kind_of_problem_on_one_screen) {
   run::sample_run s;
   s.r.found.certain_violations = 1234;
   s.r.found.violations.assign(5, run::sample_violation(s.r));
@@ -64,44 +61,27 @@ TEST(run_brief, shows_every_kind_of_problem_on_one_screen) {
                     HasSubstr(" more)"), EndsWith("NOT HELD: 1,234 violations (and 1 more)\n")));
 }
 
-TEST(run_brief, makes_one_statement_about_limits_on_a_noisy_host) {
+TEST(run_summary, makes_one_statement_about_limits_on_a_noisy_host) {
   run::sample_run s;
   s.r.verdict.valid = false;
   s.r.verdict.only_noise = true;
   s.r.verdict.reasons = {restored_message("steal", {"30", "5"})};
   const json met = with_limit(s.r, verdicts::state::proven, "tps>1000 was met (tps was 1980/s)");
-  EXPECT_THAT(
-      one_screen(met),
-      AllOf(HasSubstr("PASS with reservations: every limit was met, although"),
-            HasSubstr("tps>1000 was met (tps was 1,980/s)"), Not(HasSubstr("measurement"))));
-  EXPECT_THAT(run_summary_terminal({"first", met}), HasSubstr("but good enough for the limits"));
+  EXPECT_THAT(one_screen(met),
+              AllOf(HasSubstr("PASS with reservations: every limit was met, although"),
+                    HasSubstr("tps>1000 was met (tps was 1980/s)"), Not(HasSubstr("measurement"))));
+  EXPECT_THAT(run_text({"first", met}), HasSubstr("but good enough for the limits"));
   EXPECT_THAT(one_screen(with_limit(s.r, verdicts::state::unknown, "too noisy")),
               AllOf(HasSubstr("INVALID"), EndsWith("UNDECIDED: --require tps>1000: too noisy\n")));
 }
 
-TEST(run_brief, does_not_call_a_refusal_without_a_wait_a_timeout) {
+TEST(run_summary, does_not_call_a_refusal_without_a_wait_a_timeout) {
   json content = run::to_json(run::sample_run{}.r);
   content["counts"]["tries"] = content["counts"]["attempts"];
   content["fairness"]["longest_wait_ns"] = content["run"]["wait_ns"];
   EXPECT_THAT(one_screen(content), HasSubstr("251 timed out"));
   content["fairness"]["longest_wait_ns"] = 1000;
   EXPECT_THAT(one_screen(content), HasSubstr("251 refused with no time to retry"));
-}
-
-TEST(run_screen, omits_and_then_shortens_entries) {
-  const std::vector<screen_entry> entries{{"extra", {"x"}, tone::plain, when_short::omit},
-                                          {"list", {"a", "b", "c"}},
-                                          {"result", {"y", "z"}, tone::plain, when_short::keep}};
-  EXPECT_THAT(screen_text(entries, 40, 5, {}), AllOf(Not(HasSubstr("x")), HasSubstr(" c\n")));
-  EXPECT_EQ(screen_text(entries, 40, 1, {}),
-            "  list          a (+2 more)\n  result        y\n                z\n");
-}
-
-TEST(run_numbers, change_only_counts_and_rates) {
-  const char* const plain = "5020 of 1200/s, 0.12345 at host:6379";
-  EXPECT_EQ(with_grouped_numbers(plain), "5,020 of 1,200/s, 0.12345 at host:6379");
-  EXPECT_EQ(with_plain_numbers(with_grouped_numbers(plain)), plain);
-  EXPECT_EQ(formatted_for_run(".1f", -0.001, {}), "0.0");
 }
 
 }  // namespace

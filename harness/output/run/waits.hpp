@@ -1,4 +1,4 @@
-// The wait profile of a run and the evidence around it, as data for the templates.
+// The parts of a run's wait and its cost to the servers, for the reports that compare runs.
 #pragma once
 
 #include <array>
@@ -6,7 +6,6 @@
 #include <string>
 
 #include "harness/analysis/stored/run_record.hpp"
-#include "harness/output/text/formats.hpp"
 
 namespace lockmark::report {
 
@@ -24,8 +23,7 @@ inline constexpr std::array wait_parts{
 // The commands that the server counted, for each grant, by name.
 std::map<std::string, double> commands_per_grant(const stored::run_record& run);
 
-// The sentences and rows about the wait, a hang, logged errors, requests, commands and resources.
-// Each is null or empty if the run has no such data.
-json wait_data(const stored::run_record& run);
+// The servers' CPU time for one cycle, or why it is unknown. May be empty.
+std::string server_cpu_text(const stored::run_record& run);
 
 }  // namespace lockmark::report

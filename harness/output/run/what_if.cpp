@@ -1,11 +1,10 @@
-#include "harness/output/run/what_if_text.hpp"
-
+// The results of `run --what-if`, as a table and its conclusion.
 #include <fmt/format.h>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
-#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/run/facts.hpp"
 #include "harness/output/text/text.hpp"
 
 namespace lockmark::report {
@@ -82,40 +81,16 @@ std::vector<std::string> notes_of(const stored::what_if_section& found, std::uin
   return notes;
 }
 
-sheet sheet_of(const stored::what_if_section& found, std::uint64_t instances, medium made_for) {
-  sheet s{.made_for = made_for};
-  sheet_section& section = s.add_section();
-  if (sheet_table table = table_of(found); !table.rows.empty()) section.add_table(std::move(table));
-  section.add_all(notes_of(found, instances), text_role::line);
-  section.add({found.text});
-  return s;
-}
-
 }  // namespace
 
-std::string what_if_terminal(const stored::run_record& run, std::size_t width, const style& look) {
-  if (!run.what_if) return "";
-  return "\n" +
-         sheet_terminal(sheet_of(*run.what_if, run.run.instances, medium::terminal), width, look);
-}
-
-std::string what_if_markdown(const stored::run_record& run) {
-  return run.what_if ? sheet_markdown(sheet_of(*run.what_if, run.run.instances, medium::markdown))
-                     : "";
-}
-
-nlohmann::ordered_json what_if_data(const stored::run_record& run) {
-  if (!run.what_if) return {};
-  auto rows = nlohmann::ordered_json::array();
-  for (const std::vector<sheet_cell>& cells : table_of(*run.what_if).rows) {
-    auto values = nlohmann::ordered_json::array();
-    for (std::size_t i = 1; i < cells.size(); ++i)
-      values.push_back({{"mean", cells[i].text}, {"interval", cells[i].range}});
-    rows.push_back({{"change", cells[0].text}, {"effects", std::move(values)}});
-  }
-  return {{"answer", run.what_if->text},
-          {"tried", std::move(rows)},
-          {"remarks", notes_of(*run.what_if, run.run.instances)}};
+void add_what_if(const stored::run_record& run, sheet& to) {
+  if (!run.what_if) return;
+  to.add_section("What if", false, medium::html).add({run.what_if->text, text_role::headline});
+  sheet_section& section = to.add_section();
+  if (sheet_table table = table_of(*run.what_if); !table.rows.empty())
+    section.add_table(std::move(table));
+  section.add_all(notes_of(*run.what_if, run.run.instances), text_role::line);
+  section.add({run.what_if->text}, {medium::summary | medium::text | medium::markdown});
 }
 
 }  // namespace lockmark::report
