@@ -85,7 +85,9 @@ class Cases:
         self.assertEqual(lock.result("renew", "a"), "granted")
         self.assertNotIn("confirmed", lock.call("release", "a"))
         self.assertEqual(lock.result("acquire", "a", 31), "granted")
-        self.assertEqual(lock.result("wipe", "", names=["a"]), "granted")
+        lock.start("wipe", "", names=["a"])
+        replies = [lock.read(), lock.read()]  # the other one reports the loss
+        self.assertIn("granted", [reply.get("outcome") for reply in replies])
         self.assertEqual(lock.result("renew", "a", 31), "not_owner")
         self.assertEqual(lock.result("release", "a", 31), "not_owner")
 

@@ -54,7 +54,7 @@ class Plan:
 
 class CycleCases:
     def plan(self, is_open=False, retry_ns=(), clients=2, **options):
-        process = self.adapter(hello={"max_protocol": 3, "clients": clients}, **options)
+        process = self.adapter(hello={"clients": clients}, **options)
         self.assertEqual(process.ready["protocol"], 3)
         return Plan(process, is_open, retry_ns)
 

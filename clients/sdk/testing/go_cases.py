@@ -25,7 +25,7 @@ SCOPED_LOCK = Path(__file__).resolve().parent / "go_scoped/scoped_lock.go"
 
 class GoCase(unittest.TestCase):
     def adapter(self, file=SCOPED_LOCK, **options):
-        process = Process(file, "redis", options, accepts=["lost"], max_protocol=3, clients=2)
+        process = Process(file, "redis", options, clients=2)
         self.addCleanup(process.stop)
         return process
 

@@ -60,13 +60,13 @@ class Errors(JavaCase):
         self.assertIn("MistakenLock.acquire returned an unf", self.failure_of(lock, "unawaited"))
 
     def test_interrupt_does_not_reach_the_next_call_of_a_cycle(self):
-        plan = Plan(self.adapter({"max_protocol": 3, "clients": 1}), False, [])
+        plan = Plan(self.adapter({"clients": 1}), False, [])
         plan.send(cycle(1, "interrupts"), cycle(2, "checks"))
         plan.wait_for(RELEASED, 2)
         self.assertEqual([event.value for event in plan.of(RELEASED)], [0, 0])
 
     def test_every_cycle_of_a_large_open_plan_starts_or_is_skipped(self):
-        plan = Plan(self.adapter({"max_protocol": 3, "clients": 500}), True, [])
+        plan = Plan(self.adapter({"clients": 500}), True, [])
         for first in (0, 20_000):
             now = plan.now()
             numbers = range(first, first + 20_000)
@@ -140,7 +140,7 @@ class Scoped(CycleCases, JavaCase):
         self.assertEqual(lock.result("acquire", "a"), "granted")
 
     def test_lost_lock(self):
-        lock = self.adapter({"accepts": ["lost"]})
+        lock = self.adapter({})
         lock.call("acquire", "a", 3)
         lock.start("wipe", "", 3, names=["a"])
         self.assertIn({"lost": KEY, "client": 3}, [lock.read(), lock.read()])

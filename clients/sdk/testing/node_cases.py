@@ -31,7 +31,7 @@ class NodeCase(unittest.TestCase):
         return file
 
     def start(self, file, options=None, **hello):
-        process = Process(file, "redis", options or {}, max_protocol=3, **hello)
+        process = Process(file, "redis", options or {}, **hello)
         self.addCleanup(process.stop)
         return process
 
@@ -251,7 +251,7 @@ class ScopedLocks(NodeCase):
           async withLock(call, hold) {{ {body} }},
           renew: (signal) => !signal.aborted,
           wipe: ([name]) => held.get(name).abort()"""
-        return self.adapter(methods, self.LIBRARY, accepts=["lost"])
+        return self.adapter(methods, self.LIBRARY)
 
     def test_requests_and_nesting(self):
         lock = self.scoped()

@@ -24,7 +24,7 @@ class WithSource(unittest.TestCase):
         file = Path(folder.name, "my_lock.py")
         methods = textwrap.indent(textwrap.dedent(body).strip(), "    ")
         file.write_text(f"{HEADER}{methods}\nlockmark.run({run})\n")
-        process = Process(file, "redis", options, max_protocol=3, clients=2)
+        process = Process(file, "redis", options, clients=2)
         self.addCleanup(process.stop)
         return process
 
