@@ -93,7 +93,7 @@ std::string id_of(const verdicts::obligation& o) {
 }
 
 void add_verdict(sheet& to) {
-  if (to.has_headline) {
+  if (to.has_headline || stated_ids(to).contains(headline_id)) {
     if (to.lists_findings) add_missing_findings(to);
   } else if (!to.verdict.is_green()) {
     add_headline(to);

@@ -41,6 +41,9 @@ sheet filled_sheet(const output& result, medium made_for, const terminal& on = {
 // The id of a block that states a finding or a limit.
 std::string id_of(const verdicts::obligation& o);
 
+// The id of a block that states the verdict. It replaces the usual headline in its media.
+inline constexpr const char* headline_id = "headline";
+
 // Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
 // It adds nothing that the conclusion already says.
 void add_verdict(sheet& to);

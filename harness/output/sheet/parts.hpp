@@ -21,6 +21,8 @@ std::string summary_text(const sheet& s, std::size_t width, const style& look);
 
 // The width of a table on a terminal if no cell wraps.
 std::size_t natural_width(const sheet_table& table);
+// Nothing if every column is needed.
+std::optional<std::size_t> first_to_drop(const sheet_table& table);
 void remove_column(std::size_t column, sheet_table& from);
 
 // The table, followed by notes on the columns that it had to leave out.

@@ -28,8 +28,12 @@ constexpr medium operator|(medium a, medium b) {
   return static_cast<medium>(std::to_underlying(a) | std::to_underlying(b));
 }
 
+constexpr medium operator&(medium a, medium b) {
+  return static_cast<medium>(std::to_underlying(a) & std::to_underlying(b));
+}
+
 constexpr bool includes(medium set, medium one) {
-  return (std::to_underlying(set) & std::to_underlying(one)) != 0;
+  return (set & one) != medium::none;
 }
 
 // What a summary that is too long may do with a block.

@@ -79,6 +79,14 @@ void remove_column(std::size_t column, sheet_table& from) {
   if (column < from.key_columns) --from.key_columns;
 }
 
+std::optional<std::size_t> first_to_drop(const sheet_table& table) {
+  const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
+    return std::pair(c.drop_order == 0, c.drop_order);
+  });
+  if (next->drop_order == 0) return std::nullopt;
+  return next - table.columns.begin();
+}
+
 void keep_only(medium shown, sheet& s) {
   std::erase_if(s.sections, [shown](const sheet_section& section) {
     return !includes(section.in, shown) || (section.is_folded && shown == medium::summary);
@@ -144,8 +152,8 @@ sheet selected(sheet s, medium shown) {
 std::vector<sheet_section> full_sections(sheet s, medium shown) {
   s.sections.emplace(s.sections.begin())->add_all(s.method, text_role::line);
   s = selected(std::move(s), shown);
-  s.sections.insert(s.starts_with_conclusion ? s.sections.begin() : s.sections.end(),
-                    std::move(s.conclusion));
+  const bool is_first = s.starts_with_conclusion || (s.is_comment && shown == medium::markdown);
+  s.sections.insert(is_first ? s.sections.begin() : s.sections.end(), std::move(s.conclusion));
   return std::move(s.sections);
 }
 

@@ -242,7 +242,8 @@ struct sheet {
   language in = language::english;
   std::string title{};           // of the HTML page
   std::string markdown_title{};  // may be empty
-  // A comment on a pull request has small headings and at most most_markdown_bytes.
+  // The Markdown is a comment on a pull request: it starts with the conclusion, and has small
+  // headings and at most most_markdown_bytes.
   bool is_comment = false;
   // HTML always shows the conclusion first, in the color of the verdict. The summary ends with it.
   sheet_section conclusion{};
@@ -255,6 +256,8 @@ struct sheet {
   std::size_t summary_lines = 21;       // leaves room for the path of the report and the prompt
   std::size_t most_columns = no_limit;  // of a terminal that it uses
   std::string html_style{};             // from a template, for the markup of its figures
+  // A Markdown table with more columns loses those that allow it, and is then split.
+  std::size_t most_markdown_columns = no_limit;
 
   // The reference is valid until the next call.
   sheet_section& add_section(std::string heading = "", bool is_folded = false,

@@ -22,7 +22,8 @@ std::string with_emphasis(std::string escaped, const std::string& emphasis) {
 class markdown_writer {
  public:
   explicit markdown_writer(const sheet& s)
-      : heading_(s.is_comment || s.markdown_title.empty() ? "###" : "##") {
+      : heading_(s.is_comment || s.markdown_title.empty() ? "###" : "##"),
+        most_columns_(s.most_markdown_columns) {
     if (!s.markdown_title.empty()) add_heading(s.is_comment ? "###" : "#", s.markdown_title);
   }
 
@@ -41,7 +42,7 @@ class markdown_writer {
       if (const auto* text = std::get_if<sheet_text>(&block.content)) {
         add_text(*text);
       } else if (const auto* table = std::get_if<sheet_table>(&block.content)) {
-        add_table(*table);
+        add_wide_table(*table);
       } else if (const auto* timeline = std::get_if<sheet_timeline>(&block.content)) {
         add_plot(timeline->title, timeline_text(*timeline, plot_width));
       } else if (const auto* sequence = std::get_if<sheet_sequence>(&block.content)) {
@@ -82,6 +83,23 @@ class markdown_writer {
     add_block((is_item ? bullet_ : "") + line + "\n", is_item);
   }
 
+  // The columns that must stay continue in another table, after the key columns.
+  void add_wide_table(sheet_table table) {
+    while (table.columns.size() > most_columns_) {
+      if (const std::optional<std::size_t> optional = first_to_drop(table)) {
+        remove_column(*optional, table);
+        continue;
+      }
+      sheet_table first = table;
+      first.notes.clear();
+      while (first.columns.size() > most_columns_) remove_column(most_columns_, first);
+      add_table(first);
+      for (std::size_t c = table.key_columns; c < most_columns_; ++c)
+        remove_column(table.key_columns, table);
+    }
+    add_table(table);
+  }
+
   void add_table(const sheet_table& table) {
     if (!table.title.empty()) add_text({table.title, text_role::headline});
     std::string lines = "|";
@@ -114,6 +132,7 @@ class markdown_writer {
   }
 
   std::string_view heading_;
+  std::size_t most_columns_;
   std::string text_;
   std::string bullet_ = "- ";
   bool is_in_list_ = false;

@@ -84,12 +84,10 @@ class kept_entries {
 void drop_wide_columns(std::size_t width, language in, sheet_table& table) {
   std::size_t unexplained = 0;
   while (natural_width(table) > width) {
-    const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
-      return std::pair(c.drop_order == 0, c.drop_order);
-    });
-    if (next->drop_order == 0) break;
-    if (next->covers.empty()) ++unexplained;
-    remove_column(static_cast<std::size_t>(next - table.columns.begin()), table);
+    const std::optional<std::size_t> next = first_to_drop(table);
+    if (!next) break;
+    if (table.columns[*next].covers.empty()) ++unexplained;
+    remove_column(*next, table);
   }
   if (unexplained > 0) table.notes.push_back(sentence_of(msg<"short_columns">(unexplained), in));
 }

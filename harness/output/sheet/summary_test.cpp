@@ -40,6 +40,18 @@ TEST(sheet_media, choose_sections_blocks_columns_and_brief_texts) {
   EXPECT_THAT(sheet_html(s), AllOf(HasSubstr(">evidence<"), Not(HasSubstr(">hint<"))));
 }
 
+TEST(sheet_media, drop_and_then_split_the_columns_of_wide_markdown) {
+  sheet s{.most_markdown_columns = 2};
+  s.conclusion.add_table(
+      {"",
+       {{"", "lock"}, {"", "a"}, {.group = "", .name = "b", .drop_order = 1}, {"", "c"}},
+       1,
+       {{{"x"}, {"1"}, {"2"}, {"3"}}}});
+  EXPECT_THAT(sheet_markdown(s),
+              AllOf(HasSubstr("| x | 1 |\n\n| lock | c |\n"), Not(HasSubstr("2"))));
+  EXPECT_THAT(sheet_terminal(s, 80), HasSubstr("x  1  2  3"));
+}
+
 TEST(sheet_media, state_each_fact_once) {
   sheet s;
   s.add_section().add_list({{{{"first"}, "a"}, {{"again"}, "a"}, {{"noise"}, "b"}}});
