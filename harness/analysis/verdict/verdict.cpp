@@ -138,8 +138,10 @@ std::string verdict::explanation(language in) const {
 }
 
 std::string verdict::headline(language in) const {
-  if (findings_.empty()) return word(in);
-  const std::string text = explanation(in);
+  return findings_.empty() ? word(in) : after_word(explanation(in), in);
+}
+
+std::string verdict::after_word(const std::string& text, language in) const {
   const bool has_word =
       text.find(text_of(msg<"closing_in">(word(in), ""), in)) != std::string::npos;
   return has_word ? text : text_of(msg<"closing_in">(word(in), text), in);

@@ -41,6 +41,8 @@ class verdict {
   std::string explanation(language in = language::english) const;
   // The word and the explanation, as JSON and CSV have them.
   std::string headline(language in = language::english) const;
+  // "WORD: text", unless the text has that word as its own label.
+  std::string after_word(const std::string& text, language in) const;
   // What a pass must not hide: a reservation about the lock, or that nothing tested it. Empty if
   // there is none, and for any grade other than a pass.
   std::optional<obligation> main_fact() const;

@@ -98,7 +98,7 @@ inline constexpr auto table_catalog = std::to_array<catalog_entry>({
     {"table_failures_at", "Attempts fail at {text}: {text}", "{} 时有尝试失败：{}"},
     {"table_failures", "Attempts fail at this rate: {text}", "该速率下有尝试失败：{}"},
     {"table_success_of", "{text} has a success rate of {text}", "{} 的获取成功率为 {}"},
-    {"table_same_kind", "{text} (similar: {text})", "{}（类似：{}）"},
+    {"table_same_kind", "Similar findings: {text}", "类似的问题：{}"},
     {"class_none", "no guarantee", "无安全保证"},
     {"class_best-effort",
      "best effort: a pause or a failover can break it",

@@ -34,6 +34,13 @@ void sheet_section::add_figure(sheet_figure figure, placement place) {
   blocks.push_back({std::move(figure), std::move(place)});
 }
 
+void sheet_section::append(const sheet_section& other, medium shown) {
+  for (sheet_block block : other.blocks) {
+    block.place.in = block.place.in & other.in & shown;
+    if (block.place.in != medium::none) blocks.push_back(std::move(block));
+  }
+}
+
 void sheet_section::add_all(const std::vector<std::string>& texts, text_role role,
                             placement place) {
   sheet_list list;

@@ -231,6 +231,8 @@ struct sheet_section {
   void add_figure(sheet_figure figure, placement place = {});
   // As one list.
   void add_all(const std::vector<std::string>& texts, text_role role, placement place = {});
+  // Adds the blocks of another section, for those of their media that are in `shown`.
+  void append(const sheet_section& other, medium shown = medium::all);
 };
 
 struct sheet {

@@ -47,10 +47,15 @@ std::string times_text(double factor) {
   return with_separators(fmt::format("{:.0f}", factor));
 }
 
+std::optional<double> large_change_factor(double ratio) {
+  if (!std::isfinite(ratio) || ratio <= 0 || (ratio > 0.5 && ratio < 2)) return std::nullopt;
+  return std::max(ratio, 1 / ratio);
+}
+
 std::string ratio_change_text(double ratio) {
   if (!std::isfinite(ratio) || ratio < 0) return "-";
-  if (ratio >= 2) return times_text(ratio) + "x higher";
-  if (ratio > 0 && ratio <= 0.5) return times_text(1 / ratio) + "x lower";
+  if (const std::optional<double> factor = large_change_factor(ratio))
+    return times_text(*factor) + (ratio > 1 ? "x higher" : "x lower");
   const double percent = 100 * (ratio - 1);
   if (std::abs(percent) < 0.05) return "0 %";
   return fmt::format("{:+.{}f} %", percent, std::abs(percent) < 9.95 ? 1 : 0);

@@ -30,6 +30,8 @@ std::string rate_text(double per_s);
 std::string rate_text(double per_s, digit_form form);
 // "99.98 %"; only exactly 0 and 1 are shown as "0 %" and "100 %".
 std::string share_text(double share);
+// The factor by which a value rose or fell, if that is at least two.
+std::optional<double> large_change_factor(double ratio);
 // The change that multiplies a value by `ratio`: "+3.1 %" or "-12 %", and from a factor of two on
 // "106x higher" or "2.5x lower".
 std::string ratio_change_text(double ratio);

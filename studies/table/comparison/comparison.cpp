@@ -20,6 +20,9 @@
 namespace lockmark::report {
 namespace {
 
+// A Markdown table must fit a design review.
+constexpr std::size_t most_review_columns = 10;
+
 const char* comma(language in) {
   return in == language::chinese ? "，" : ", ";
 }
@@ -47,6 +50,15 @@ std::string connection_modes(const std::vector<row>& rows, const std::string& sc
   return joined(parts);
 }
 
+// The other layouts have a column for the cluster mode, at least on a terminal.
+bool is_one_row_per_lock(const comparison& c) {
+  return c.shape == layout::overview || c.shape == layout::sweep;
+}
+
+std::string servers_line(const comparison& c, language in) {
+  return text_of(msg<"table_servers">(joined(distinct(c.rows, &row::topology))), in);
+}
+
 void add_method(const comparison& c, sheet& to) {
   for (const workload_text& w : c.workloads) {
     const std::string clauses = joined(texts_of(w.clauses, to.in), {}, comma(to.in));
@@ -68,10 +80,7 @@ void add_method(const comparison& c, sheet& to) {
                              : msg<"table_connections_in">(joined(names, {}, comma(to.in)), modes);
     to.method.push_back(text_of(line, to.in));
   }
-  const std::string servers = joined(distinct(c.rows, &row::topology));
-  if (c.shape == layout::overview || c.shape == layout::sweep || to.made_for != medium::terminal) {
-    to.method.push_back(text_of(msg<"table_servers">(servers), to.in));
-  }
+  if (is_one_row_per_lock(c)) to.method.push_back(servers_line(c, to.in));
   const auto has_fewer_runs = [&c](const row& r) {
     const bool left_out = has_finding(r.reasons, finding_type::runs_left_out);
     return left_out || (!r.is_unmeasured() && r.runs.size() < c.repeats);
@@ -112,53 +121,45 @@ bool has_lower_bounds(const sheet_chart& chart) {
   });
 }
 
-// The answer, the main table and the charts come before all details.
-void fill_page(const comparison& c, layout_parts parts, sheet& to) {
-  add_answer(c.rows, parts, to);
-  sheet_section& pictures = to.add_section();
+// The main table and the charts come before all details.
+void add_html(const comparison& c, const layout_parts& parts, sheet& to) {
+  sheet_section& pictures = to.add_section("", false, medium::html);
   // The method starts with the workloads.
   for (std::size_t i = 0; i < c.workloads.size(); ++i)
     pictures.add({to.method.at(i), text_role::line});
-  pictures.add_table(std::move(parts.tables.at(0)));
+  pictures.blocks.push_back(parts.tables.blocks.at(0));
   if (c.repeats > 1) pictures.add({sentence_of(msg<"page_bars">(), to.in), text_role::note});
-  const bool has_bounds = std::ranges::any_of(parts.charts, has_lower_bounds);
-  for (sheet_chart& chart : parts.charts) pictures.add_chart(std::move(chart));
-  if (has_bounds) pictures.add({sentence_of(msg<"chart_bounds">(), to.in), text_role::note});
-  for (sheet_table& table : std::span(parts.tables).subspan(1))
-    pictures.add_table(std::move(table));
-  add_operations(c.rows, to);
-  if (c.full) to.sections.push_back(tps_by_topology(c.rows, to.in));
-  to.add_section(translated("Notes", to.in)).add_all(parts.notes, text_role::note);
-  sheet_section& details = to.add_section(translated("Findings", to.in), true);
-  details.add_all(parts.conclusion, text_role::item);
-  for (sheet_table& table : parts.verdict_tables) details.add_table(std::move(table));
-  to.add_section(translated("All metrics", to.in), true).blocks =
-      metrics_section(c.rows, to.made_for, to.in, false).blocks;
+  for (const sheet_chart& chart : parts.charts) pictures.add_chart(chart);
+  if (std::ranges::any_of(parts.charts, has_lower_bounds))
+    pictures.add({sentence_of(msg<"chart_bounds">(), to.in), text_role::note});
+  pictures.blocks.append_range(std::span(parts.tables.blocks).subspan(1));
 }
 
-void fill_text(const comparison& c, layout_parts parts, bool wide, sheet& to) {
-  const bool is_review = parts.is_markdown && !wide;
-  if (to.is_brief) {
-    add_answer(c.rows, parts, to);
-  } else if (is_review) {
-    parts.answers = parts.conclusion;
-    add_answer(c.rows, parts, to);
-  } else {
-    to.conclusion.add_all(parts.conclusion, text_role::line);
-  }
-  if ((c.shape == layout::by_scenario && !is_review) || wide) {
-    to.sections.push_back(metrics_section(c.rows, to.made_for, to.in, wide));
-  } else {
-    sheet_section& tables = to.add_section();
-    for (sheet_table& table : parts.tables) tables.add_table(std::move(table));
-    tables.add_all(parts.notes, text_role::note);
-  }
-  for (sheet_table& table : parts.verdict_tables) to.sections.back().add_table(std::move(table));
-  add_operations(c.rows, to);
-  if (c.full && to.made_for == medium::markdown) {
-    to.sections.push_back(tps_by_topology(c.rows, to.in));
-  }
-  if (is_review) std::ranges::for_each(to.sections, fit_for_review);
+// Terminals and Markdown show either the layout's tables or all metrics.
+void add_plain_tables(const comparison& c, const layout_parts& parts, bool wide, sheet& to) {
+  if (!wide) to.sections.push_back(parts.screen);
+  const bool has_all_in_text = c.shape == layout::by_scenario;
+  const medium with_all_metrics = wide ? medium::summary | medium::text | medium::markdown
+                                  : has_all_in_text ? medium::text
+                                                    : medium::none;
+  const medium with_layout = wide              ? medium::none
+                             : has_all_in_text ? medium::markdown
+                                               : medium::text | medium::markdown;
+  sheet_section& section = to.add_section("", false, with_all_metrics | with_layout);
+  section.append(metrics_section(c.rows, to.in, wide), with_all_metrics);
+  section.append(parts.tables, with_layout);
+  section.append(parts.notes, with_layout);
+  section.append(parts.verdict_tables);
+  if (!wide) to.most_markdown_columns = most_review_columns;
+}
+
+void add_html_details(const comparison& c, const layout_parts& parts, sheet& to) {
+  to.add_section(translated("Notes", to.in), false, medium::html).append(parts.notes);
+  sheet_section& details = to.add_section(translated("Findings", to.in), true, medium::html);
+  details.add_all(parts.conclusion, text_role::item);
+  details.append(parts.verdict_tables);
+  to.add_section(translated("All metrics", to.in), true, medium::html)
+      .append(metrics_section(c.rows, to.in, false));
 }
 
 void fill_comparison(const comparison& c, bool wide, sheet& to) {
@@ -172,13 +173,17 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
   if (c.shape != layout::sweep) add_limit_verdicts(c, parts);
   to.title = parts.title;
   add_method(c, to);
-  if (parts.is_page) {
-    fill_page(c, std::move(parts), to);
-  } else if (to.is_brief && !wide) {
-    fill_screen(c.rows, parts, to);
-  } else {
-    fill_text(c, std::move(parts), wide, to);
-  }
+  add_answer(c.rows, parts, medium::summary | (wide ? medium::html : medium::pages), to);
+  to.conclusion.add_all(parts.conclusion, text_role::line,
+                        {medium::text | (wide ? medium::markdown : medium::none)});
+  if (!is_one_row_per_lock(c))
+    to.add_section("", false, medium::pages).add({servers_line(c, to.in), text_role::line});
+  add_html(c, parts, to);
+  add_plain_tables(c, parts, wide, to);
+  to.add_section("", false, wide ? medium::all : medium::full)
+      .append(operations_section(c.rows, to.in));
+  if (c.full) to.add_section("", false, medium::pages).append(tps_by_topology(c.rows, to.in));
+  add_html_details(c, parts, to);
 }
 
 }  // namespace

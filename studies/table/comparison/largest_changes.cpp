@@ -26,11 +26,10 @@ auto change_priority(const labeled_change& c) {
 
 // A factor has no sign, so it needs a direction unless "better" or "worse" follows.
 std::string change_size(double ratio, bool needs_direction, language in) {
-  const std::string text = ratio_change_text(ratio);
-  const std::size_t times = text.find("x ");
-  if (times == std::string::npos) return text + " ";
-  const std::string direction = translated(text.substr(times + 2), in) + " ";
-  return text.substr(0, times + 2) + (needs_direction ? direction : "");
+  const std::optional<double> factor = large_change_factor(ratio);
+  if (!factor) return ratio_change_text(ratio) + " ";
+  const std::string direction = translated(ratio > 1 ? "higher" : "lower", in) + " ";
+  return times_text(*factor) + "x " + (needs_direction ? direction : "");
 }
 
 }  // namespace

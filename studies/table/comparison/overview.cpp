@@ -12,14 +12,16 @@
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
+#include "studies/table/rows/summary.hpp"
 
 namespace lockmark::report {
 namespace {
 
 struct overview_column {
   std::string_view group, scenario, metric;  // no metric: the number of clients
-  int drop_order = 0;                        // in the brief form
+  int drop_order = 0;                        // in the summary
   std::string_view head{};                   // empty: the metric's own heading
+  std::string_view short_head{};             // for a summary with long names
 };
 
 // The success rates of a failing lock stay longer than any optional column but the CPU time.
@@ -27,8 +29,8 @@ constexpr int failing_success_order = 5;
 
 constexpr std::array overview_columns{
     overview_column{"many keys", peak_scenario, "tps", 0, "peak TPS"},
-    overview_column{"many keys", peak_scenario, "", 3, "clients"},
-    overview_column{"many keys", peak_scenario, "server_cpu", failing_success_order + 1},
+    overview_column{"many keys", peak_scenario, "", 3, "clients", "@"},
+    overview_column{"many keys", peak_scenario, "server_cpu", failing_success_order + 1, "", "CPU"},
     overview_column{"1 client", latency_scenario, "p50", 4},
     overview_column{"one hot key", hot_key_scenario, "success_rate", 1},
     overview_column{"one hot key", hot_key_scenario, "p99"},
@@ -52,20 +54,11 @@ bool has_search(const row_refs& peaks) {
   return std::ranges::any_of(peaks, [](const row* r) { return !r->trials.empty(); });
 }
 
-std::vector<overview_column> columns_for(const std::vector<row_refs>& locks, bool is_brief) {
-  // Beside a longer name and its marks, the word "clients" does not fit into 80 columns.
-  constexpr std::size_t short_name = 21;
-  const auto has_long_name = [](const row_refs& lock) {
-    return name_with_options(*lock.front()).size() > short_name;
-  };
+std::vector<overview_column> columns_for(const std::vector<row_refs>& locks) {
   const auto has_cost = [](const row* r) { return (*r)["server_cpu"].value.has_value(); };
   const row_refs peaks = column_of(locks, peak_scenario);
   std::vector<overview_column> columns;
-  for (overview_column c : overview_columns) {
-    if (is_brief && c.scenario == hot_key_scenario) c.group = "hot key";
-    if (is_brief && c.metric.empty() && std::ranges::any_of(locks, has_long_name)) c.head = "@";
-    if (is_brief && c.metric == "server_cpu" && std::ranges::any_of(locks, has_long_name))
-      c.head = "CPU";
+  for (const overview_column& c : overview_columns) {
     if (c.metric == "server_cpu" && std::ranges::none_of(peaks, has_cost)) continue;
     if (!c.metric.empty() || has_search(peaks)) columns.push_back(c);
   }
@@ -76,17 +69,13 @@ sheet_cell clients_cell(const row* r) {
   return {r == nullptr || r->clients == 0 ? "-" : with_separators(r->clients)};
 }
 
-sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
-                           const layout_parts& form) {
-  const auto t = [&form](std::string_view english) { return translated(english, form.in); };
-  const std::vector<overview_column> columns = columns_for(locks, form.is_brief);
+void add_overview_table(const std::vector<row_refs>& locks, findings& found, layout_parts& to) {
+  const auto t = [&to](std::string_view english) { return translated(english, to.in); };
+  const std::vector<overview_column> columns = columns_for(locks);
   sheet_table table{.title = "", .columns = {{"", t("lock"), false}}};
-  for (const overview_column& c : columns) {
-    table.columns.push_back({.group = t(c.group),
-                             .name = c.head.empty() ? metric_heading(c.metric, form.in) : t(c.head),
-                             .drop_order = form.is_brief ? c.drop_order : 0});
-  }
-  table.columns.push_back({"", t("safety"), false});
+  for (const overview_column& c : columns)
+    table.columns.push_back(
+        {t(c.group), c.head.empty() ? metric_heading(c.metric, to.in) : t(c.head)});
   if (found.has_several_topologies()) {
     table.columns.insert(table.columns.begin() + 1, {"", t("cluster mode"), false});
     table.key_columns = 2;
@@ -98,11 +87,26 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found,
       const row* const r = in_scenario(lock, c.scenario);
       cells.push_back(c.metric.empty() ? clients_cell(r) : found.metric_cell(r, c.metric));
     }
-    cells.push_back(found.safety_cell(lock));
     if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
     table.rows.push_back(std::move(cells));
   }
-  return table;
+  found.add_safety_column(locks, table);
+  to.tables.add_table(table);
+
+  // Beside a longer name and its marks, the word "clients" does not fit into 80 columns.
+  constexpr std::size_t short_name = 21;
+  const bool has_long_name = std::ranges::any_of(locks, [](const row_refs& lock) {
+    return name_with_options(*lock.front()).size() > short_name;
+  });
+  std::size_t next = table.key_columns;
+  for (const overview_column& c : columns) {
+    sheet_column& column = table.columns[next++];
+    column.drop_order = c.drop_order;
+    if (c.metric == "success_rate") column.covers = success_rates_id;
+    if (c.scenario == hot_key_scenario) column.group = t("hot key");
+    if (has_long_name && !c.short_head.empty()) column.brief = t(c.short_head);
+  }
+  add_screen(std::move(table), locks, found, to, failing_success_order);
 }
 
 void add_unknown_costs(const row_refs& peaks, layout_parts& to) {
@@ -112,7 +116,8 @@ void add_unknown_costs(const row_refs& peaks, layout_parts& to) {
       by_reason[text_of(*r->server_cpu_unknown, to.in)].push_back(name_with_options(*r));
   }
   for (const auto& [why, locks] : by_reason)
-    to.notes.push_back(sentence_of(msg<"table_cpu_unknown">(joined(locks), why), to.in));
+    to.notes.add(
+        {sentence_of(msg<"table_cpu_unknown">(joined(locks), why), to.in), text_role::note});
 }
 
 sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& found,
@@ -168,11 +173,9 @@ void add_overview(const comparison& c, layout_parts& to) {
       locks, [](const row_refs& lock) { return std::ranges::none_of(lock, &row::failed); });
   findings found(c.rows, to);
   to.title = translated("Lock comparison", to.in);
-  to.tables = {overview_table(locks, found, to)};
-  to.sources = locks;
-  to.lone_failure_order = failing_success_order;
-  found.add_notes(to);
-  if (!to.is_brief) add_unknown_costs(column_of(locks, peak_scenario), to);
+  add_overview_table(locks, found, to);
+  found.add_notes(to.notes);
+  add_unknown_costs(column_of(locks, peak_scenario), to);
   to.charts = {overview_chart(locks, found, false, to.in),
                overview_chart(locks, found, true, to.in)};
   if (const row_refs peaks = column_of(locks, peak_scenario); has_search(peaks)) {

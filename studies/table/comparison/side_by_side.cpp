@@ -49,10 +49,10 @@ std::string workload_of(const comparison& c, const std::string& scenario, langua
   return found == c.workloads.end() ? "" : joined(texts_of(found->clauses, in));
 }
 
-sheet_cell side_cell(const row& r, const figure& f, const sheet& to) {
-  sheet_cell cell{r.cell(f.name), r.valid ? tone::plain : tone::doubtful};
-  if (to.made_for != medium::terminal) cell.range = range_text(r, f);
-  return cell;
+sheet_cell side_cell(const row& r, const figure& f) {
+  return {.text = r.cell(f.name),
+          .shade = r.valid ? tone::plain : tone::doubtful,
+          .range = range_text(r, f)};
 }
 
 std::string row_state(const row& r, language in) {
@@ -115,21 +115,25 @@ class two_tables {
       facts.insert(facts.begin(), side.name);
       to.method.push_back(text_of(msg<"closing_in">(side.letter, joined(facts, {}, "; ")), in_));
     }
-    const bool is_page = to.made_for == medium::html;
-    if (to.is_brief || is_page) add_summary(to);
-    if (to.is_brief) return;
-    sheet_section& tables = to.add_section(is_page ? translated("All changes", in_) : "");
+    add_summary(to);
+    sheet_section tables;
     const auto scenario_of = [this](const row_pair& p) { return scenario_text(p.either(), in_); };
     for (const std::string& scenario : distinct(pairs_, scenario_of)) {
       std::vector<row_pair> its = pairs_;
       std::erase_if(
           its, [&](const row_pair& p) { return !p.is_matched() || scenario_of(p) != scenario; });
-      if (!its.empty()) tables.add_table(changes_table(scenario, its, to));
+      if (!its.empty()) tables.add_table(changes_table(scenario, its));
     }
     if (!tables.blocks.empty())
       tables.add({sentence_of(msg<"sides_legend">(), in_), text_role::note});
+    const medium plain = medium::text | medium::markdown;
+    to.add_section("", false, plain).append(tables);
+    to.add_section(translated("All changes", in_), false, medium::html).append(tables);
     for (const table_side& side : sides_) add_unmatched(side, to);
-    add_conclusion(is_page ? to.add_section(translated("Findings", in_)) : to.conclusion);
+    const std::vector<std::string> sentences = conclusion();
+    to.conclusion.add_all(sentences, text_role::line, {plain});
+    to.add_section(translated("Findings", in_), false, medium::html)
+        .add_all(sentences, text_role::line);
   }
 
   std::string as_json(const verdicts::verdict& v) const {
@@ -280,19 +284,20 @@ class two_tables {
         f, std::ranges::all_of(pairs, [](const row_pair& p) { return p.either().writes(); }), in_);
   }
 
-  sheet_table changes_table(const std::string& scenario, const std::vector<row_pair>& pairs,
-                            const sheet& to) const {
+  sheet_table changes_table(const std::string& scenario, const std::vector<row_pair>& pairs) const {
     sheet_table table{scenario, {{"", translated("lock", in_), false}}};
     table.range_note = translated("Parentheses show the range of the runs.", in_);
     for (const row_pair& p : pairs) table.rows.emplace_back().push_back({label_of(p)});
     for (const figure& f : compared_metrics()) {
       if (!is_informative(f, pairs)) continue;
       for (const char* name : {"A", "B", "change"}) {
-        table.columns.push_back({heading_of(f, pairs), translated(name, in_)});
+        table.columns.push_back({.group = heading_of(f, pairs),
+                                 .name = translated(name, in_),
+                                 .ranges_in = medium::pages});
       }
       for (std::size_t i = 0; i < pairs.size(); ++i) {
-        table.rows[i].push_back(side_cell(*pairs[i].a, f, to));
-        table.rows[i].push_back(side_cell(*pairs[i].b, f, to));
+        table.rows[i].push_back(side_cell(*pairs[i].a, f));
+        table.rows[i].push_back(side_cell(*pairs[i].b, f));
         table.rows[i].push_back(change_cell(change_of(pairs[i], f), in_));
       }
     }
@@ -320,9 +325,10 @@ class two_tables {
     }
     for (const figure& f : compared_metrics()) {
       if (!is_informative(f, its)) continue;
-      table.columns.push_back({"", heading_of(f, its)});
+      table.columns.push_back(
+          {.group = "", .name = heading_of(f, its), .ranges_in = medium::pages});
       for (std::size_t i = 0; i < its.size(); ++i) {
-        table.rows[i].push_back(side_cell(its[i].either(), f, to));
+        table.rows[i].push_back(side_cell(its[i].either(), f));
       }
     }
     table.columns.push_back({"", translated("safety", in_), false});
@@ -330,7 +336,7 @@ class two_tables {
       const row& r = its[i].either();
       table.rows[i].push_back({row_state(r, in_), r.failed() ? tone::bad : tone::plain});
     }
-    to.add_section().add_table(std::move(table));
+    to.add_section("", false, medium::full).add_table(std::move(table));
   }
 
   // What else differs between the tables, and could explain a change.
@@ -365,7 +371,8 @@ class two_tables {
           changes.push_back({label, p, &f, change_of(p, f)});
       }
     }
-    to.sections.push_back(largest_changes(changes, in_));
+    const medium shown = medium::summary | medium::html;
+    to.add_section("", false, shown).append(largest_changes(changes, in_));
     const auto count = [&changes](change_kind kind) {
       return std::ranges::count(changes, kind, [](const auto& c) { return c.change.kind; });
     };
@@ -383,10 +390,12 @@ class two_tables {
         answers.push_back(sentence_of(msg<"sides_any_failed">(side.letter), in_));
     }
     if (!differences(in_).empty()) answers.push_back(sentence_of(msg<"sides_differ">(), in_));
-    add_short_verdict(sides_[1].table.rows, msg<"sides_none_worse">(), answers, to);
+    sheet_section lines;
+    lines.add_all(answers, text_role::line);
+    add_short_verdict(sides_[1].table.rows, msg<"sides_none_worse">(), lines, shown, to);
   }
 
-  void add_conclusion(sheet_section& to) const {
+  std::vector<std::string> conclusion() const {
     std::vector<std::string> sentences = differences(in_);
     const auto label = [this](const row_pair& p) {
       return label_of(p) + ", " + scenario_text(p.either(), in_);
@@ -417,7 +426,7 @@ class two_tables {
       sentences.push_back(
           sentence_of(has_matches ? msg<"sides_no_change">() : msg<"sides_no_match">(), in_));
     }
-    to.add_all(sentences, text_role::line);
+    return sentences;
   }
 
   std::array<table_side, 2> sides_;

@@ -23,12 +23,8 @@ class sweep_layout {
 
   void add() {
     to_.title = text_of(msg<"table_sweep_title">(sweep_.sweep_key), to_.in);
-    if (to_.is_brief) {
-      add_brief_table();
-    } else {
-      add_metrics();
-    }
-    found_.add_notes(to_);
+    add_screen_table();
+    add_metrics();
     add_sweep_verdicts(sweep_, found_, to_);
     const std::size_t verdict_answers = to_.answers.size();
     if (all_write(rows_)) add_changes_of_winner();
@@ -41,51 +37,53 @@ class sweep_layout {
 
  private:
   void add_metrics() {
-    add_metric("tps", "TPS");
-    if (to_.is_markdown) {
-      sheet_table& first = to_.tables.back();
-      first.columns.push_back({"", translated("safety", to_.in), false});
-      for (std::size_t i = 0; i < locks_.size(); ++i)
-        first.rows[i].push_back(found_.safety_cell(locks_[i]));
-    }
-    if (to_.is_markdown) add_metric(latency_metric(rows_, "p50"), "p50 latency");
-    const auto has_tail = [this](const row& r) { return r[tail_].value.has_value(); };
-    if (!to_.is_markdown || std::ranges::any_of(sweep_.rows, has_tail))
-      add_metric(tail_, "p99 latency");
+    // Markdown has some tables even if they show nothing special, and needs notes on them.
+    findings in_markdown = found_;
+    const auto add = [&](std::string_view metric, std::string_view english,
+                         bool is_notable = true) {
+      sheet_table table = metric_table(metric, english, in_markdown);
+      if (metric == "tps") found_.add_safety_column(locks_, table, medium::markdown);
+      to_.tables.add_table(std::move(table), {is_notable ? medium::full : medium::markdown});
+      if (is_notable) add_chart(metric, english);
+    };
+    add("tps", "TPS");
+    add(latency_metric(rows_, "p50"), "p50 latency", false);
+    add(tail_, "p99 latency");
+    if (std::ranges::none_of(sweep_.rows,
+                             [this](const row& r) { return r[tail_].value.has_value(); }))
+      to_.tables.blocks.back().place.in = medium::text | medium::html;
     const auto has_failed_attempts = [](const row& r) {
       return r["success_rate"].value.value_or(1) < 1;
     };
-    if (to_.is_markdown || std::ranges::any_of(sweep_.rows, has_failed_attempts))
-      add_metric("success_rate", "success rate");
+    add("success_rate", "success rate", std::ranges::any_of(sweep_.rows, has_failed_attempts));
     const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
-    if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "recovery");
+    if (std::ranges::any_of(sweep_.rows, has_fault)) add("recovery", "recovery");
     if (all_write(rows_)) {
-      add_metric("retries", "retries");
-      add_metric("lost_updates", "lost updates");
+      add("retries", "retries");
+      add("lost_updates", "lost updates");
     }
-    for (const std::string_view cost : notable_costs(rows_))
-      add_metric(cost, known_figure(cost).words);
+    for (const std::string_view cost : notable_costs(rows_)) add(cost, known_figure(cost).words);
     to_.charts.push_back(throughput_versus_latency());
+    in_markdown.add_notes(to_.notes, medium::markdown);
+    found_.add_notes(to_.notes, medium::text | medium::html);
   }
 
   // A small sweep has a line for each lock and value. A larger one shows only TPS, or the success
   // rate if the job sets the rate.
-  void add_brief_table() {
+  void add_screen_table() {
+    findings on_screen = found_;
     constexpr std::size_t most_lines = 12;
-    if (sweep_.rows.size() > most_lines && locks_.size() > 1) {
-      add_brief_tps();
-      return;
-    }
+    if (sweep_.rows.size() > most_lines && locks_.size() > 1) return add_screen_tps(on_screen);
     row_refs rows;
     for (const row_refs& lock : locks_) {
       for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
         if (const row* r = row_at(lock, i)) rows.push_back(r);
       }
     }
-    add_main_metrics(rows, found_, to_);
+    add_main_metrics(rows, on_screen, to_);
   }
 
-  void add_brief_tps() {
+  void add_screen_tps(findings& found) {
     const std::vector<std::string>& values = sweep_.sweep_values;
     sheet_table table{"", {{"", translated("lock", to_.in), false}}};
     const bool at_rate = std::ranges::all_of(rows_, &row::at_rate);
@@ -95,17 +93,15 @@ class sweep_layout {
       const bool is_end = value == values.front() || value == values.back();
       table.columns.push_back({.group = group, .name = value, .drop_order = is_end ? 0 : 1});
     }
-    table.columns.push_back({"", translated("safety", to_.in), false});
     for (const row_refs& lock : locks_) {
-      std::vector<sheet_cell> cells{found_.lock_cell(lock, found_.name(*lock.front()))};
+      std::vector<sheet_cell> cells{found.lock_cell(lock, found.name(*lock.front()))};
       for (std::size_t i = 0; i < values.size(); ++i) {
-        cells.push_back(found_.metric_cell(row_at(lock, i), at_rate ? "success_rate" : "tps"));
+        cells.push_back(found.metric_cell(row_at(lock, i), at_rate ? "success_rate" : "tps"));
       }
-      cells.push_back(found_.safety_cell(lock));
       table.rows.push_back(std::move(cells));
     }
-    to_.tables.push_back(std::move(table));
-    to_.sources = locks_;
+    found.add_safety_column(locks_, table);
+    add_screen(std::move(table), locks_, found, to_);
   }
 
   std::string setting(std::size_t value) const {
@@ -117,33 +113,40 @@ class sweep_layout {
     return found == lock.end() ? nullptr : *found;
   }
 
-  void add_metric(std::string_view metric, std::string_view english) {
-    const std::string title = translated(english, to_.in);
-    sheet_table table{title, {{"", translated("lock", to_.in), false}}};
+  sheet_table metric_table(std::string_view metric, std::string_view english,
+                           findings& found) const {
+    sheet_table table{translated(english, to_.in), {{"", translated("lock", to_.in), false}}};
     for (const std::string& value : sweep_.sweep_values)
       table.columns.push_back({sweep_.sweep_key, value});
     table.columns.push_back({"", translated("trend", to_.in), false});
-    sheet_chart chart{title,
-                      {sweep_.sweep_key, unit::number, sweep_.sweep_values},
-                      {"", known_figure(metric).in}};
     for (const row_refs& lock : locks_) {
-      const std::string name = found_.name(*lock.front());
-      std::vector<sheet_cell> cells{found_.lock_cell(lock, name)};
+      std::vector<sheet_cell> cells{found.lock_cell(lock, found.name(*lock.front()))};
       std::vector<double> heights;
-      chart.series.push_back(found_.series(*lock.front()));
       for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
-        cells.push_back(found_.metric_cell(row_at(lock, i), metric));
-        const double y = coordinate(row_at(lock, i), metric).value_or(0);
-        heights.insert(heights.end(), 2, y);
-        if (y <= 0) continue;
-        const bool is_bound = (*row_at(lock, i))[metric].censored;
-        chart.series.back().points.push_back(
-            {static_cast<double>(i), y, cells.back().text, is_bound});
+        cells.push_back(found.metric_cell(row_at(lock, i), metric));
+        heights.insert(heights.end(), 2, coordinate(row_at(lock, i), metric).value_or(0));
       }
       cells.push_back({sparkline(heights)});
       table.rows.push_back(std::move(cells));
     }
-    to_.tables.push_back(std::move(table));
+    return table;
+  }
+
+  // The points have the texts of the table's cells, so `found_` collects the table's notes.
+  void add_chart(std::string_view metric, std::string_view english) {
+    const sheet_table table = metric_table(metric, english, found_);
+    sheet_chart chart{table.title,
+                      {sweep_.sweep_key, unit::number, sweep_.sweep_values},
+                      {"", known_figure(metric).in}};
+    for (std::size_t n = 0; n < locks_.size(); ++n) {
+      chart_series& series = chart.series.emplace_back(found_.series(*locks_[n].front()));
+      for (std::size_t i = 0; i < sweep_.sweep_values.size(); ++i) {
+        const row* const r = row_at(locks_[n], i);
+        if (const std::optional<double> y = coordinate(r, metric))
+          series.points.push_back(
+              {static_cast<double>(i), *y, table.rows[n][i + 1].text, (*r)[metric].censored});
+      }
+    }
     to_.charts.push_back(std::move(chart));
   }
 

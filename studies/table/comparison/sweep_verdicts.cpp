@@ -65,8 +65,8 @@ auto grouped_by_word(const judged_values& all, language in) {
 // "3s, 10s and 30s". REQUIRES: at least one value.
 std::string value_list(const judged_values& all, language in) {
   if (all.size() == 1) return all.front().value;
-  const std::string first = joined(std::span(all).first(all.size() - 1), &judged_value::value,
-                                   in == language::chinese ? "、" : ", ");
+  const std::string first =
+      joined(std::span(all).first(all.size() - 1), &judged_value::value, list_comma(in));
   return text_of(msg<"sweep_and">(first, all.back().value), in);
 }
 
@@ -165,15 +165,14 @@ bool any_has_limits(const std::vector<row>& rows) {
 
 void add_limit_verdicts(const comparison& c, layout_parts& to) {
   if (!any_has_limits(c.rows)) return;
-  layout_parts unused = to;
-  const findings found(c.rows, unused);
+  const findings found(c.rows, to);
   for (const std::string& scenario : distinct(c.rows, &row::scenario)) {
     judged_values rows;
     for (const row& r : c.rows) {
       if (r.scenario == scenario) rows.push_back({found.name(r), &r, r.verdict()});
     }
     const std::string name = translated(scenario, to.in);
-    to.verdict_tables.push_back(verdict_table(name, translated("lock", to.in), rows, found, to.in));
+    to.verdict_tables.add_table(verdict_table(name, translated("lock", to.in), rows, found, to.in));
     const judged_values meeting = values_where(rows, &judged_value::passes);
     std::vector<std::string> clauses = requirement_clauses(rows, to.in);
     if (meeting.size() == rows.size() && rows.size() > 1) {
@@ -195,7 +194,7 @@ void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts
   for (const row_refs& lock : rows_by_lock(c.rows)) {
     const std::string name = found.name(*lock.front());
     const judged_values values = values_of(c, lock);
-    to.verdict_tables.push_back(verdict_table(name, c.sweep_key, values, found, to.in));
+    to.verdict_tables.add_table(verdict_table(name, c.sweep_key, values, found, to.in));
     const std::vector<std::string> clauses =
         has_limits ? requirement_clauses(values, to.in) : verdict_clauses(values, to.in);
     if (clauses.empty()) continue;

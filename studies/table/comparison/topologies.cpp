@@ -39,12 +39,10 @@ void add_topologies(const comparison& c, layout_parts& to) {
     all.push_back(&r);
   }
   to.title = t("Locks by cluster mode");
-  if (to.is_brief) {
-    add_main_metrics(all, found, to);
-  } else {
-    to.tables = {std::move(table)};
-  }
-  found.add_notes(to);
+  to.tables.add_table(std::move(table));
+  found.add_notes(to.notes);
+  findings on_screen(c.rows, to);
+  add_main_metrics(all, on_screen, to);
   to.charts = {std::move(chart)};
   found.add_best(all, "tps", msg<"table_throughput">(), to);
   found.add_best(all, latency_metric(all, "p99"), msg<"table_wait">(), to);

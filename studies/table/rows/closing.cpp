@@ -108,7 +108,7 @@ std::string with_figures(const row& r, const std::string& name, language in) {
 std::string listed(std::vector<std::string> names, bool all, language in) {
   const std::size_t more = all || names.size() <= most_names ? 0 : names.size() - most_names;
   names.resize(names.size() - more);
-  std::string text = joined(names, {}, in == language::chinese ? "、" : ", ");
+  std::string text = joined(names, {}, list_comma(in));
   if (more > 0) text = text_of(msg<"closing_more">(text, more), in);
   return text;
 }

@@ -34,6 +34,8 @@ constexpr std::string_view legend_of_ranks =
     "Each row shows the median of its runs. Rows share a rank if their difference is within the "
     "run-to-run variation.";
 
+constexpr medium on_terminal = medium::summary | medium::text;
+
 // Columns that are at least this important stay, even if a terminal then has to split the table.
 constexpr int essential_keep = 10;
 
@@ -89,9 +91,8 @@ const figure& other_span(const figure& f) {
 
 class metrics_layout {
  public:
-  metrics_layout(const std::vector<row>& rows, medium made_for, language in, bool wide)
+  metrics_layout(const std::vector<row>& rows, language in, bool wide)
       : rows_(rows),
-        made_for_(made_for),
         in_(in),
         wide_(wide),
         all_write_(std::ranges::all_of(
@@ -116,22 +117,20 @@ class metrics_layout {
   }
 
  private:
-  void add_text(std::string_view head, int drop_order,
-                std::function<std::string(const row&)> text) {
+  void add_text(std::string_view head, int drop_order, std::function<std::string(const row&)> text,
+                medium shown = medium::all) {
     const bool may_go = drop_order > 0 && !wide_;
     columns_.push_back({{.group = "",
                          .name = translated(head, in_),
                          .is_number = head == "rank",
                          .is_prose = head == "implementation" && wide_,
                          .drop_order = may_go && drop_order < essential_keep ? drop_order : 0,
-                         .may_factor = may_go},
+                         .may_factor = may_go,
+                         .in = shown},
                         [text = std::move(text)](const row& r) { return sheet_cell{text(r)}; }});
   }
 
-  void add_figure(const figure& f, const std::string& heading) {
-    const bool is_terminal = made_for_ == medium::terminal;
-    const bool has_range =
-        is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
+  void add_figure(const figure& f, const std::string& heading, bool has_range, medium shown) {
     const auto cell = [&f, has_range, this](const row& r) {
       const std::string grants = grants_beside(r, f);
       const bool alarms = f.of_verdict && r[f.name].value.value_or(0) > 0;
@@ -144,7 +143,8 @@ class metrics_layout {
     columns_.push_back({{.group = "",
                          .name = heading,
                          .drop_order = !wide_ && f.column.keep < essential_keep ? f.column.keep : 0,
-                         .may_factor = !wide_ && f.q == 0 && f.name != "tps"},
+                         .may_factor = !wide_ && f.q == 0 && f.name != "tps",
+                         .in = shown},
                         cell});
   }
 
@@ -157,7 +157,12 @@ class metrics_layout {
       // If only some rows write, each heading names its span.
       const bool writes =
           f.from == source::writes ? all_write_ : std::ranges::any_of(rows_, &row::writes);
-      add_figure(shown, span_heading(shown, writes, in_));
+      const std::string heading = span_heading(shown, writes, in_);
+      const bool has_range = shown.in == unit::rate || shown.in == unit::time;
+      // Without --wide, a terminal has room only for the range of the TPS.
+      const bool is_cut = has_range && !wide_ && shown.name != "tps";
+      add_figure(shown, heading, has_range, is_cut ? medium::pages : medium::all);
+      if (is_cut) add_figure(shown, heading, false, on_terminal);
     }
   }
 
@@ -173,21 +178,17 @@ class metrics_layout {
     });
     const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
     add_text("cluster mode", 2, [](const row& r) { return or_dash(r.topology); });
-    if (made_for_ != medium::html) {
-      add_text("implementation", 1,
-               [](const row& r) { return or_dash(implementation_summary(r)); });
-    }
-    if (made_for_ == medium::markdown) {
-      add_text("scenario", 0, [this](const row& r) { return scenario_text(r, in_); });
-    }
+    add_text(
+        "implementation", 1, [](const row& r) { return or_dash(implementation_summary(r)); },
+        on_terminal | medium::markdown);
+    add_text(
+        "scenario", 0, [this](const row& r) { return scenario_text(r, in_); }, medium::markdown);
     add_figures(false);
-    if (made_for_ == medium::terminal && std::ranges::any_of(rows_, of_paused_holder)) {
-      add_text("holder paused", essential_keep,
-               [this](const row& r) { return paused_holder_text(rows_, r, in_); });
-    } else {
-      add_text("safety", essential_keep,
-               [this](const row& r) { return translated(r.shown_safety(), in_); });
-    }
+    const bool has_paused = std::ranges::any_of(rows_, of_paused_holder);
+    const auto paused = [this](const row& r) { return paused_holder_text(rows_, r, in_); };
+    const auto safety = [this](const row& r) { return translated(r.shown_safety(), in_); };
+    if (has_paused) add_text("holder paused", essential_keep, paused, on_terminal);
+    add_text("safety", essential_keep, safety, has_paused ? medium::pages : medium::all);
     add_text("durability", 2, [this](const row& r) { return translated(durability_text(r), in_); });
     add_figures(true);
     const auto state = [this](const row& r) {
@@ -247,15 +248,11 @@ class metrics_layout {
     if (std::ranges::any_of(rows_, [](const row& r) { return !r.runs.empty(); })) {
       all.push_back(translated(has_ranks(rows_) ? legend_of_ranks : legend_of_medians, in_));
     }
-    std::size_t number = 0;
-    for (const std::string& note : numbered_.all()) {
-      all.push_back(fmt::format("[{}] {}", ++number, note));
-    }
+    all.append_range(numbered_.numbered());
     return all;
   }
 
   const std::vector<row>& rows_;
-  medium made_for_;
   language in_;
   bool wide_;
   bool all_write_;
@@ -285,10 +282,9 @@ sheet_table tps_table(const std::vector<row>& rows, const std::string& scenario,
 
 }  // namespace
 
-sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
-                              bool wide) {
+sheet_section metrics_section(const std::vector<row>& rows, language in, bool wide) {
   if (rows.empty()) return {};
-  return metrics_layout(rows, made_for, in, wide && made_for == medium::terminal).section();
+  return metrics_layout(rows, in, wide).section();
 }
 
 sheet_section tps_by_topology(const std::vector<row>& rows, language in) {

@@ -66,14 +66,14 @@ bool omits_clients(const row& r, const figure& f) {
   return r.has_unserved_clients() && (f.from == source::response || f.from == source::writes);
 }
 
-void add_class_note(const std::vector<row>& rows, language in, layout_parts& to) {
+// Empty if no row has a class.
+std::string class_meanings(const std::vector<row>& rows, language in) {
   std::vector<std::string> meanings;
   for (const auto& [its_class, meaning, what_breaks_it] : safety_classes) {
     if (std::ranges::count(rows, its_class, &row::shown_safety) == 0) continue;
     meanings.push_back(text_of(msg<"table_of_class">(translated(its_class, in), meaning()), in));
   }
-  if (!meanings.empty())
-    to.notes.push_back(sentence_of(msg<"table_classes">(joined(meanings, {}, semicolon(in))), in));
+  return joined(meanings, {}, semicolon(in));
 }
 
 bool mostly_refuses(const row* r) {
@@ -136,9 +136,6 @@ const row* unresolved_rival(const row_refs& sorted, const figure& f) {
 layout_parts parts_for(const sheet& s) {
   const auto is_running = [](const auto& o) { return o.why.is(finding_type::still_running); };
   return {.in = s.in,
-          .is_brief = s.is_brief,
-          .is_page = s.made_for == medium::html,
-          .is_markdown = s.made_for == medium::markdown,
           .is_running = std::ranges::any_of(s.verdict.findings(), is_running),
           .names_winners =
               !s.verdict.obligations().has(verdicts::kind::completed, verdicts::state::unknown)};
@@ -148,10 +145,6 @@ verdicts::verdict joint_verdict(const row_refs& rows) {
   verdicts::ledger all;
   for (const row* r : rows) all.add(r->obligations);
   return verdicts::conclude(std::move(all));
-}
-
-const char* semicolon(language in) {
-  return in == language::chinese ? "；" : "; ";
 }
 
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
@@ -173,9 +166,6 @@ bool lacks_runs(const row& r) {
 findings::findings(const std::vector<row>& rows, const layout_parts& form)
     : rows_(rows),
       in_(form.in),
-      is_brief_(form.is_brief),
-      is_page_(form.is_page),
-      is_markdown_(form.is_markdown),
       is_running_(form.is_running),
       several_topologies_(report::has_several_topologies(rows)),
       numbered_(form.in),
@@ -201,8 +191,7 @@ chart_series findings::series(const row& r) const {
 }
 
 std::string findings::names(const row_refs& rows) const {
-  return joined(distinct(rows, [this](const row* r) { return name(*r); }), {},
-                in_ == language::chinese ? "、" : ", ");
+  return joined(distinct(rows, [this](const row* r) { return name(*r); }), {}, list_comma(in_));
 }
 
 bool findings::has_failed(const row& r) const {
@@ -228,12 +217,17 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
     }
   }
   sheet_cell cell{r->cell(metric), r->valid ? tone::plain : tone::doubtful};
-  if (is_brief_ && cell.text.find("= ") == 1) cell.text.erase(2, 1);
+  cell.brief = cell.text;
+  // The summary saves the space after the sign of a bound.
+  if (const std::string exact = cell_text(f, {value.value});
+      !value.censored && !value.refused && exact != cell.text)
+    cell.brief = (f.in == unit::rate ? ">=" : "<=") + exact;
   if (const std::string grants = grants_beside(*r, f); !grants.empty()) {
     has_grants_beside_ = true;
-    cell.text += is_brief_ ? " (" + grants + ")" : text_of(msg<"table_grants_beside">(grants), in_);
+    cell.text += text_of(msg<"table_grants_beside">(grants), in_);
+    *cell.brief += " (" + grants + ")";
   }
-  if (is_page_ && value.value && !value.refused && f.in != unit::count && !omits_clients(*r, f)) {
+  if (value.value && !value.refused && f.in != unit::count && !omits_clients(*r, f)) {
     const interval runs = r->interval_of(f).value_or(interval{});
     cell.bar = {*value.value, runs.low, runs.high, value.censored};
   }
@@ -252,25 +246,40 @@ sheet_cell findings::exclusion_cell(const row_refs& rows) const {
   return {translated(name_of(lock), in_), tone_of_lock(v)};
 }
 
-sheet_cell findings::safety_cell(const row_refs& rows) const {
+sheet_cell findings::safety_cell(const row_refs& rows, bool explains_class) const {
   sheet_cell cell = exclusion_cell(rows);
   if (std::ranges::all_of(rows, &row::is_unmeasured)) return cell;
-  std::string its_class = translated(rows.front()->shown_safety(), in_);
-  if (!is_brief_) {
-    const std::string shown = rows.front()->shown_safety();
-    // A page explains the classes in a note.
-    const auto* const known = std::ranges::find(safety_classes, shown, &safety_class_text::name);
-    if (is_markdown_ && known != safety_classes.end()) its_class = text_of(known->meaning(), in_);
-    if (shown == "none") its_class = text_of(msg<"class_none">(), in_);
-    if (cell.text != translated(shown, in_)) cell.text += ", " + its_class;
-    const auto unfinished =
-        std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
-    if (unfinished != rows.end() && !(*unfinished)->is_unmeasured()) {
-      cell.text += ", " + translated(state_text(**unfinished), in_);
-    }
-    return cell;
+  const std::string shown = rows.front()->shown_safety();
+  message its_class = shown == "none" ? msg<"class_none">() : translated(shown, in_);
+  for (const safety_class_text& known : safety_classes) {
+    if (explains_class && known.name == shown) its_class = known.meaning();
   }
-  if (std::ranges::any_of(rows, &row::failed)) return cell;
+  if (cell.text != translated(shown, in_)) cell.text += ", " + text_of(its_class, in_);
+  const auto unfinished =
+      std::ranges::find_if(rows, [](const row* r) { return !r->complete && !r->failed(); });
+  if (unfinished != rows.end() && !(*unfinished)->is_unmeasured())
+    cell.text += ", " + translated(state_text(**unfinished), in_);
+  return cell;
+}
+
+// HTML explains the classes in a note.
+void findings::add_safety_column(const std::vector<row_refs>& sources, sheet_table& to,
+                                 medium shown) const {
+  for (const medium in : {medium::summary, medium::markdown, medium::text | medium::html}) {
+    to.columns.push_back(
+        {.group = "", .name = translated("safety", in_), .is_number = false, .in = in & shown});
+  }
+  for (std::size_t i = 0; i < sources.size(); ++i) {
+    to.rows[i].push_back(short_safety_cell(sources[i]));
+    to.rows[i].push_back(safety_cell(sources[i], true));
+    to.rows[i].push_back(safety_cell(sources[i], false));
+  }
+}
+
+sheet_cell findings::short_safety_cell(const row_refs& rows) const {
+  sheet_cell cell = exclusion_cell(rows);
+  if (std::ranges::all_of(rows, &row::is_unmeasured) || std::ranges::any_of(rows, &row::failed))
+    return cell;
   row_refs flawed = rows;
   std::erase_if(flawed, [](const row* r) { return state_text(*r) == "yes"; });
   if (!flawed.empty()) {
@@ -284,7 +293,7 @@ sheet_cell findings::safety_cell(const row_refs& rows) const {
   const verdicts::verdict v = joint_verdict(rows);
   if (std::ranges::any_of(rows, broke_down)) return {v.word(in_), tone_of(v)};
   const bool held = lock_state_of(v.obligations()) == verdicts::lock_state::held;
-  return held ? sheet_cell{its_class} : cell;
+  return held ? sheet_cell{translated(rows.front()->shown_safety(), in_)} : cell;
 }
 
 sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
@@ -300,22 +309,23 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   // The values of a sweep may differ, and a mark must then hold for all of them.
   const auto needed = rows.front()->sweep.empty() ? 1 : std::ssize(rows);
   const bool pipelines = std::ranges::count(rows, true, &row::is_pipelined) >= needed;
-  const bool syncs = (!is_brief_ || !all_write(rows)) &&
-                     std::ranges::count(rows, true, &row::syncs_to_disk) >= needed;
+  const bool syncs = std::ranges::count(rows, true, &row::syncs_to_disk) >= needed;
   has_pipelined_ = has_pipelined_ || pipelines;
-  has_synced_ = has_synced_ || syncs;
-  const std::string mode =
-      pipelines || syncs ? fmt::format(" {}{}", pipelines ? "P" : "", syncs ? "D" : "") : "";
-  std::string text = name + (library.empty() ? "" : "*") + mode;
+  if (syncs) synced_mark_in_ = synced_mark_in_ | (all_write(rows) ? medium::full : medium::all);
   const row* const worst =
       std::ranges::max(rows, {}, [](const row* r) { return (*r)["unserved_clients"].value; });
-  if (worst->has_unserved_clients())
-    text = text_of(msg<"table_unserved_mark">(text, worst->cell("unserved_clients")), in_);
-  return {text + (is_brief_ ? "" : numbered_.mark(messages))};
+  const auto marked = [&](bool as_synced) {
+    const std::string modes = fmt::format("{}{}", pipelines ? "P" : "", as_synced ? "D" : "");
+    std::string text = name + (library.empty() ? "" : "*") + (modes.empty() ? "" : " ") + modes;
+    if (!worst->has_unserved_clients()) return text;
+    return text_of(msg<"table_unserved_mark">(text, worst->cell("unserved_clients")), in_);
+  };
+  return {.text = marked(syncs) + numbered_.mark(messages),
+          .brief = marked(syncs && !all_write(rows))};
 }
 
-void findings::add_brief_notes(layout_parts& to) const {
-  // The verdict and the safety column cover the other reasons.
+// Stands in for the numbered notes. The verdict and the safety column cover the other reasons.
+void findings::add_row_warnings(sheet_section& to, medium shown) const {
   const auto add = [&](pattern<arg::text> note, finding_type reason) {
     const row_refs rows = rows_where(rows_, [reason](const row* r) {
       return has_finding(r->reasons, reason) && !has_finding(r->reasons, finding_type::ended_early);
@@ -323,7 +333,8 @@ void findings::add_brief_notes(layout_parts& to) const {
     if (rows.empty()) return;
     const auto locks = distinct(rows, [this](const row* r) { return name(*r); });
     const message several = msg<"closing_more">(locks.front(), locks.size() - 1);
-    to.notes.push_back(sentence_of(note(locks.size() > 2 ? several : names(rows)), in_));
+    to.add({sentence_of(note(locks.size() > 2 ? several : names(rows)), in_), text_role::note},
+           {shown});
   };
   add(msg<"short_starved">, finding_type::client_starvation);
   add(msg<"short_partly_checked">, finding_type::partly_checked);
@@ -331,63 +342,62 @@ void findings::add_brief_notes(layout_parts& to) const {
   add(msg<"short_few_samples">, finding_type::few_samples);
 }
 
-void findings::add_notes(layout_parts& to) const {
-  std::vector<std::string> modes;
-  if (std::ranges::any_of(rows_, &row::writes))
-    to.notes.push_back(sentence_of(msg<"table_writes">(databases_of(rows_)), in_));
-  if (std::ranges::any_of(rows_, [](const row& r) { return r["sold_out"].value > 0; }))
-    to.notes.push_back(sentence_of(msg<"table_sold_out">(), in_));
-  const auto sums_losses = [](const row& r) {
-    return !r.is_control && r.runs.size() > 1 && r["lost_updates"].value > 0;
+// The marks of the cells, on one line.
+void findings::add_legend(sheet_section& to, medium shown) const {
+  std::vector<message> full, brief;
+  const auto add = [&](const message& mark, bool is_used, medium in = medium::all) {
+    if (is_used && includes(in, medium::full)) full.push_back(mark);
+    if (is_used && includes(in, medium::summary)) brief.push_back(mark);
   };
-  if (std::ranges::any_of(rows_, sums_losses))
-    to.notes.push_back(sentence_of(msg<"table_summed_losses">(), in_));
-  if (std::ranges::any_of(rows_, &row::is_control))
-    modes.push_back(sentence_of(msg<"table_controls">(), in_));
-  if (has_pipelined_) modes.push_back(sentence_of(msg<"table_pipelined">(), in_));
-  if (has_synced_) modes.push_back(sentence_of(msg<"table_synced">(), in_));
   const auto is_low_peak = [](const row& r) {
     return has_finding(r.reasons, finding_type::low_peak);
   };
-  if (is_brief_ && std::ranges::any_of(rows_, is_low_peak))
-    modes.push_back(sentence_of(msg<"short_bound_peak">(), in_));
-  if (is_brief_ && !libraries_.empty()) {
-    modes.insert(modes.begin(), sentence_of(modes.empty() ? msg<"short_reimplemented">()
-                                                          : msg<"mark_reimplemented">(),
-                                            in_));
+  add(msg<"table_controls">(), std::ranges::any_of(rows_, &row::is_control));
+  add(msg<"table_pipelined">(), has_pipelined_);
+  add(msg<"table_synced">(), true, synced_mark_in_);
+  add(msg<"short_bound_peak">(), std::ranges::any_of(rows_, is_low_peak), medium::summary);
+  if (!libraries_.empty()) {
+    brief.insert(brief.begin(),
+                 brief.empty() ? msg<"short_reimplemented">() : msg<"mark_reimplemented">());
   }
-  if (!modes.empty()) to.notes.push_back(joined(modes, {}, " "));
+  const auto sentence = [this](const message& m) { return sentence_of(m, in_); };
+  for (const auto& [marks, in] : {std::pair(full, medium::full), {brief, medium::summary}}) {
+    if (!marks.empty()) to.add({joined(marks, sentence, " "), text_role::note}, {in & shown});
+  }
+}
+
+void findings::add_notes(sheet_section& to, medium shown) const {
+  const auto add = [&](const message& note, medium in = medium::all) {
+    to.add({sentence_of(note, in_), text_role::note}, {in & shown});
+  };
+  const auto has_row = [this](auto is_wanted) { return std::ranges::any_of(rows_, is_wanted); };
+  const auto sums_losses = [](const row& r) {
+    return !r.is_control && r.runs.size() > 1 && r["lost_updates"].value > 0;
+  };
+  if (has_row(&row::writes)) add(msg<"table_writes">(databases_of(rows_)));
+  if (has_row([](const row& r) { return r["sold_out"].value > 0; })) add(msg<"table_sold_out">());
+  if (has_row(sums_losses)) add(msg<"table_summed_losses">());
+  add_legend(to, shown);
   if (const row_refs refusing = rows_where(rows_, mostly_refuses);
       !refusing.empty() && rows_by_lock(rows_).size() > 1 && refusing.size() < rows_.size()) {
-    to.notes.push_back(sentence_of(msg<"table_refusing_loses">(), in_));
+    add(msg<"table_refusing_loses">());
   }
-  if (!refused_.empty() && !is_brief_) to.notes.push_back(sentence_of(msg<"table_refused">(), in_));
-  for (const row* r : distinct(refused_)) {
-    to.notes.push_back(sentence_of(grants_note(*r, rows_), in_));
-  }
-  if (std::ranges::any_of(rows_, &row::has_unserved_clients))
-    to.notes.push_back(sentence_of(msg<"table_unserved_note">(), in_));
-  if (is_brief_) {
-    if (has_grants_beside_) to.notes.push_back(sentence_of(msg<"short_grants_beside">(), in_));
-    add_brief_notes(to);
-    return;
-  }
-  if (!libraries_.empty()) {
-    const std::string list =
-        joined(distinct(libraries_), {}, in_ == language::chinese ? "、" : ", ");
-    to.notes.push_back(sentence_of(msg<"table_reimplemented">(list), in_));
-  }
+  if (!refused_.empty()) add(msg<"table_refused">(), medium::full);
+  for (const row* r : distinct(refused_)) add(grants_note(*r, rows_));
+  if (has_row(&row::has_unserved_clients)) add(msg<"table_unserved_note">());
+  if (has_grants_beside_) add(msg<"short_grants_beside">(), medium::summary);
+  add_row_warnings(to, medium::summary & shown);
+  if (!libraries_.empty())
+    add(msg<"table_reimplemented">(joined(distinct(libraries_), {}, list_comma(in_))),
+        medium::full);
   if (has_bounds_) {
-    const std::string causes = joined(bound_causes_.all(), {}, semicolon(in_));
-    to.notes.push_back(sentence_of(msg<"table_bounds">(causes), in_) + " " +
-                       sentence_of(msg<"table_bounds_order">(), in_));
+    const message bounds = msg<"table_bounds">(joined(bound_causes_.all(), {}, semicolon(in_)));
+    add(sentence_of(bounds, in_) + " " + text_of(msg<"table_bounds_order">(), in_), medium::full);
   }
-  if (has_timeouts_) to.notes.push_back(sentence_of(msg<"table_timeouts">(), in_));
-  if (is_page_) add_class_note(rows_, in_, to);
-  std::size_t number = 0;
-  for (const std::string& note : numbered_.all()) {
-    to.notes.push_back(fmt::format("[{}] {}", ++number, note));
-  }
+  if (has_timeouts_) add(msg<"table_timeouts">(), medium::full);
+  if (const std::string meanings = class_meanings(rows_, in_); !meanings.empty())
+    add(msg<"table_classes">(meanings), medium::html);
+  to.add_all(numbered_.numbered(), text_role::note, {medium::full & shown});
 }
 
 std::string findings::best_text(const row_refs& sorted, const figure& f) const {

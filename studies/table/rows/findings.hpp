@@ -18,30 +18,23 @@ using row_refs = std::vector<const row*>;
 
 struct layout_parts {
   language in = language::english;
-  bool is_brief = false;
-  bool is_page = false;
-  bool is_markdown = false;
   bool is_running = false;
   bool names_winners = true;        // false until every run has been made
   std::set<std::string> classes{};  // the safety classes that have a winner
   std::string title{};
-  std::vector<sheet_table> tables{};
-  std::vector<row_refs> sources{};  // for each row of the first table, if `is_brief`
-  // The drop order of the success rates if only one row often fails. A note can replace them then.
-  int lone_failure_order = 0;
-  std::vector<std::string> notes{};
-  std::vector<sheet_table> verdict_tables{};  // follow the notes, and are also shown with --wide
+  sheet_section screen{.in = medium::summary};  // one table and its notes
+  sheet_section tables{};                       // of the full report; the main one is first
+  sheet_section notes{};                        // on those tables
+  sheet_section verdict_tables{};               // follow the notes, and are also shown with --wide
   std::vector<sheet_chart> charts{};
   std::vector<std::string> conclusion{};  // sentences
   std::vector<std::string> answers{};     // the short form of the conclusion
 };
 
-// Empty parts for the language, the medium and the verdict of the sheet.
+// Empty parts for the language and the verdict of the sheet.
 layout_parts parts_for(const sheet& s);
 
 verdicts::verdict joint_verdict(const row_refs& rows);
-
-const char* semicolon(language in);
 
 // The rows of each lock and topology, in the order of their first row.
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
@@ -58,6 +51,7 @@ class findings {
  public:
   findings(const std::vector<row>& rows, const layout_parts& form);
 
+  const std::vector<row>& all_rows() const { return rows_; }
   // Whether some lock has rows on several topologies.
   bool has_several_topologies() const { return several_topologies_; }
   // The name in sentences and legends, with the topology if that is needed to tell rows apart.
@@ -71,10 +65,14 @@ class findings {
   sheet_cell lock_cell(const row_refs& rows, const std::string& name);
   sheet_cell metric_cell(const row* r, std::string_view metric);
   sheet_cell exclusion_cell(const row_refs& rows) const;
-  // "held, session". The brief form has only the class, or else what is wrong.
-  sheet_cell safety_cell(const row_refs& rows) const;
-
-  void add_notes(layout_parts& to) const;
+  // The class, or else what is wrong.
+  sheet_cell short_safety_cell(const row_refs& rows) const;
+  // Appends "held, session", or the short cell for the summary. `sources` has the results behind
+  // each row of the table.
+  void add_safety_column(const std::vector<row_refs>& sources, sheet_table& to,
+                         medium shown = medium::all) const;
+  // The notes on the cells that have been made so far.
+  void add_notes(sheet_section& to, medium shown = medium::all) const;
 
   // Names the best row by the metric in each safety class, and then the locks without a class that
   // beat them all. `subject` is like "Highest TPS". Also calls add_winner().
@@ -101,14 +99,13 @@ class findings {
   const missing_safety* missing_guarantee(const row& r) const;
   void add_unguaranteed(layout_parts& to) const;
 
-  void add_brief_notes(layout_parts& to) const;
+  sheet_cell safety_cell(const row_refs& rows, bool explains_class) const;
+  void add_legend(sheet_section& to, medium shown) const;
+  void add_row_warnings(sheet_section& to, medium shown) const;
   std::string best_text(const row_refs& sorted, const figure& f) const;
 
   const std::vector<row>& rows_;
   language in_;
-  bool is_brief_;
-  bool is_page_;
-  bool is_markdown_;
   bool is_running_;
   bool several_topologies_ = false;
   std::set<std::string> failed_;  // names
@@ -116,7 +113,7 @@ class findings {
   footnotes numbered_;
   footnotes bound_causes_;
   bool has_pipelined_ = false;
-  bool has_synced_ = false;
+  medium synced_mark_in_ = medium::none;
   bool has_bounds_ = false;
   bool has_timeouts_ = false;
   bool has_grants_beside_ = false;

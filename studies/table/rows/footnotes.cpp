@@ -37,4 +37,10 @@ std::vector<std::string> footnotes::all() const {
   return texts;
 }
 
+std::vector<std::string> footnotes::numbered() const {
+  std::vector<std::string> texts = all();
+  for (std::size_t i = 0; i < texts.size(); ++i) texts[i].insert(0, fmt::format("[{}] ", i + 1));
+  return texts;
+}
+
 }  // namespace lockmark::report

@@ -22,6 +22,8 @@ class footnotes {
   std::string mark(const std::vector<message>& messages);
   // The text of each note, in the order of their numbers.
   std::vector<std::string> all() const;
+  // The same, each after its "[1] ".
+  std::vector<std::string> numbered() const;
 
  private:
   language in_;

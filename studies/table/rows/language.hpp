@@ -15,4 +15,13 @@ namespace lockmark::report {
 // A heading, a state or a legend in `to`. Text without a translation stays English.
 std::string translated(std::string_view english, language to);
 
+inline const char* semicolon(language in) {
+  return in == language::chinese ? "；" : "; ";
+}
+
+// Between the names in a list.
+inline const char* list_comma(language in) {
+  return in == language::chinese ? "、" : ", ";
+}
+
 }  // namespace lockmark::report

@@ -9,8 +9,8 @@
 
 namespace lockmark::report {
 
-void add_operations(const std::vector<row>& rows, sheet& to) {
-  const auto head = [&to](const char* english) { return translated(english, to.in); };
+sheet_section operations_section(const std::vector<row>& rows, language in) {
+  const auto head = [in](const char* english) { return translated(english, in); };
   const bool writes = std::ranges::any_of(rows, &row::writes);
   sheet_table table{head("Operations"),
                     {{"", head("lock"), false},
@@ -46,11 +46,12 @@ void add_operations(const std::vector<row>& rows, sheet& to) {
                             cell("p99", o.p99)});
     }
   }
-  if (table.rows.empty()) return;
-  sheet_section& section = to.add_section();
+  if (table.rows.empty()) return {};
+  sheet_section section;
   section.add_table(std::move(table));
-  if (std::ranges::none_of(rows, [](const row& r) { return r.runs.size() > 1; })) return;
-  section.add({head("The operations are those of the median run."), text_role::note});
+  if (std::ranges::any_of(rows, [](const row& r) { return r.runs.size() > 1; }))
+    section.add({head("The operations are those of the median run."), text_role::note});
+  return section;
 }
 
 }  // namespace lockmark::report

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 
+#include "harness/base/strings.hpp"
 #include "harness/output/output.hpp"
 #include "harness/output/text/markdown.hpp"
 #include "harness/output/verdict_view.hpp"
@@ -16,17 +17,12 @@ bool not_held(const row& r) {
   return r["violations"].value.value_or(0) > 0;
 }
 
-// "1 run", "3 runs".
-std::string runs(std::size_t n) {
-  return fmt::format("{} run{}", n, n == 1 ? "" : "s");
-}
-
 std::string title(const std::vector<row>& rows, const verdicts::verdict& v) {
   const auto failed = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), not_held));
-  if (failed > 0) return fmt::format("{} of {} NOT HELD", failed, runs(rows.size()));
+  if (failed > 0) return fmt::format("{} of {} NOT HELD", failed, counted(rows.size(), "run"));
   const auto stuck = std::ranges::count_if(rows, &row::stuck);
-  if (stuck > 0) return fmt::format("{} of {} STUCK", stuck, runs(rows.size()));
-  return fmt::format("{}, {}", runs(rows.size()), v.is_green() ? "all held" : v.word());
+  if (stuck > 0) return fmt::format("{} of {} STUCK", stuck, counted(rows.size(), "run"));
+  return fmt::format("{}, {}", counted(rows.size(), "run"), v.is_green() ? "all held" : v.word());
 }
 
 // "2 INVALID: do not use the results", for each count above 0.
@@ -59,7 +55,7 @@ sheet_section row_counts(const std::vector<row>& rows) {
 // The first `shown` rows as a table, and the number of rows left out.
 sheet_section first_rows(const std::vector<row>& rows, std::size_t shown, language in) {
   const std::vector<row> part(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(shown));
-  sheet_section section = metrics_section(part, medium::markdown, in, false);
+  sheet_section section = metrics_section(part, in, false);
   if (shown < rows.size()) {
     section.add({.text = fmt::format("{} of {} rows are omitted to keep this report short. To see "
                                      "all rows, use",
@@ -86,7 +82,7 @@ std::size_t most_that_fit(std::size_t most, const std::function<bool(std::size_t
 
 }  // namespace
 
-void fill_comment(const std::vector<row>& rows, sheet& to) {
+void add_comment(const std::vector<row>& rows, sheet& to) {
   std::vector<row> to_look_at;  // the most serious first
   const auto odd = [](const row& r) {
     return r.verdict().exit_status() != 0 || r.unexpected_errors;
@@ -94,22 +90,29 @@ void fill_comment(const std::vector<row>& rows, sheet& to) {
   std::ranges::copy_if(rows, std::back_inserter(to_look_at), odd);
   std::ranges::stable_partition(to_look_at, &row::failed);
   to.markdown_title = "lockmark: " + title(rows, to.verdict);
-  to.conclusion = row_counts(rows);
-  to.starts_with_conclusion = true;
-  add_verdict(to);
-  // `is_comment` is set last, because it would truncate the text that is measured here.
-  const auto fill = [&](std::size_t looked_at, std::size_t shown) {
-    to.sections = {first_rows(to_look_at, looked_at, to.in), first_rows(rows, shown, to.in)};
-    to.sections[0].title = "Runs that need attention";
-    to.sections[1].title = "Full table: " + runs(rows.size());
-    to.sections[1].is_folded = true;
+  to.is_comment = true;
+  to.conclusion.append(row_counts(rows), medium::markdown);
+
+  // The draft is no comment, because that would truncate the text that is measured here.
+  sheet draft{.in = to.in,
+              .markdown_title = to.markdown_title,
+              .conclusion = row_counts(rows),
+              .verdict = to.verdict,
+              .method = to.method};
+  add_verdict(draft);
+  const auto fits = [&](std::size_t looked_at, std::size_t shown) {
+    draft.sections.clear();
+    draft.add_section("Runs that need attention", false, medium::markdown)
+        .append(first_rows(to_look_at, looked_at, to.in));
+    draft.add_section("Full table: " + counted(rows.size(), "run"), true, medium::markdown)
+        .append(first_rows(rows, shown, to.in));
     constexpr std::size_t longer_headings = 3;
-    return sheet_markdown(to).size() + longer_headings <= most_markdown_bytes;
+    return sheet_markdown(draft).size() + longer_headings <= most_markdown_bytes;
   };
   const std::size_t looked_at =
-      most_that_fit(to_look_at.size(), [&](std::size_t n) { return fill(n, 0); });
-  fill(looked_at, most_that_fit(rows.size(), [&](std::size_t n) { return fill(looked_at, n); }));
-  to.is_comment = true;
+      most_that_fit(to_look_at.size(), [&](std::size_t n) { return fits(n, 0); });
+  fits(looked_at, most_that_fit(rows.size(), [&](std::size_t n) { return fits(looked_at, n); }));
+  to.sections.append_range(draft.sections);
 }
 
 }  // namespace lockmark::report

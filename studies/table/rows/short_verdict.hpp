@@ -10,9 +10,9 @@
 namespace lockmark::report {
 
 // Adds the verdict and its worst findings to the conclusion, and counts the other findings.
-// `if_passed` follows the verdict word of a pass. `answers` precede the verdict on a terminal, and
-// follow it on a page.
+// `if_passed` follows the verdict word of a pass. `answers` precede the verdict in the summary, and
+// follow it on a page. The other media keep the usual headline.
 void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
-                       const std::vector<std::string>& answers, sheet& to);
+                       const sheet_section& answers, medium shown, sheet& to);
 
 }  // namespace lockmark::report

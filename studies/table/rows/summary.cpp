@@ -3,13 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <numeric>
-#include <tuple>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/messages/catalog_verdict.hpp"
-#include "harness/base/strings.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/language.hpp"
 #include "studies/table/rows/short_verdict.hpp"
@@ -17,10 +14,8 @@
 namespace lockmark::report {
 namespace {
 
-constexpr std::size_t screen_lines = 21;
 constexpr std::size_t fewest_screen_rows = 10;
 constexpr std::size_t most_answers = 4;
-constexpr std::size_t most_review_columns = 10;
 
 struct main_metric {
   std::string_view name;
@@ -39,7 +34,7 @@ constexpr std::array write_metrics{main_metric{"tps"},     main_metric{"success_
 
 // On a screen, the lost updates take the place of the safety class.
 sheet_cell losses_cell(const row* r, const findings& found, language in) {
-  sheet_cell cell = found.safety_cell({r});
+  sheet_cell cell = found.short_safety_cell({r});
   if (!(*r)["lost_updates"].value) return cell;
   const bool is_plain = !r->is_control && cell.text == translated(r->shown_safety(), in);
   cell.text = r->cell("lost_updates") + (is_plain ? "" : " (" + cell.text + ")");
@@ -95,79 +90,60 @@ message held_count(const std::vector<row>& rows) {
   return held == 2 ? msg<"short_both_held">() : msg<"short_all_held">(all);
 }
 
-bool fits_unsplit(const sheet_table& table, std::size_t width) {
-  constexpr std::size_t unlimited = 10'000;
-  sheet alone;
-  alone.add_section().add_table(table);
-  const std::string text = sheet_terminal(alone, unlimited);
-  return std::ranges::all_of(
-      split(text, '\n'), [width](std::string_view line) { return display_width(line) <= width; });
-}
-
-// Returns false if every column is needed.
-bool drop_column(sheet_table& table) {
-  const auto next = std::ranges::min_element(table.columns, {}, [](const sheet_column& c) {
-    return std::pair(c.drop_order == 0, c.drop_order);
-  });
-  if (next->drop_order == 0) return false;
-  for (auto& cells : table.rows) cells.erase(cells.begin() + (next - table.columns.begin()));
-  table.columns.erase(next);
-  return true;
-}
-
-void drop_columns_to_fit(sheet_table& table, std::size_t width) {
-  while (!fits_unsplit(table, width) && drop_column(table)) {
-  }
-  table.columns.front().is_prose = true;
-}
-
-// Keeps the rows that did not pass, then those with many failed attempts, and then the first rows
-// of each scenario and cluster mode.
-void keep_rows(sheet_table& table, const std::vector<row_refs>& sources, std::size_t count) {
+// The rows that did not pass come first, then those with many failed attempts, and then the first
+// rows of each scenario and cluster mode.
+std::vector<std::size_t> screen_ranks(const std::vector<row_refs>& sources) {
   std::map<std::pair<std::string, std::string>, std::size_t> seen;
-  std::vector<std::tuple<verdicts::grade, bool, std::size_t>> priorities;
-  priorities.reserve(sources.size());
+  std::vector<std::size_t> ranks;
   for (const row_refs& rows : sources) {
-    priorities.emplace_back(
-        std::min(joint_verdict(rows).is(), verdicts::grade::qualified),
-        std::ranges::none_of(rows, [](const row* r) { return often_fails(*r); }),
-        seen[{rows.front()->scenario, rows.front()->topology}]++);
+    const verdicts::grade grade = std::min(joint_verdict(rows).is(), verdicts::grade::qualified);
+    const bool fails = std::ranges::any_of(rows, [](const row* r) { return often_fails(*r); });
+    const std::size_t group = (2 * static_cast<std::size_t>(grade)) + (fails ? 0 : 1);
+    const std::size_t position = seen[{rows.front()->scenario, rows.front()->topology}]++;
+    ranks.push_back((group * sources.size()) + position);
   }
-  std::vector<std::size_t> kept(sources.size());
-  std::iota(kept.begin(), kept.end(), 0);
-  std::ranges::stable_sort(kept, {}, [&priorities](std::size_t i) { return priorities[i]; });
-  kept.resize(count);
-  std::ranges::sort(kept);
-  const auto all = std::exchange(table.rows, {});
-  for (const std::size_t i : kept) table.rows.push_back(all.at(i));
+  return ranks;
 }
 
-// Stands in for the column of success rates.
 void add_lowest_success(const std::vector<row>& rows, language in, sheet_section& to) {
   const auto success = [](const row& r) { return r["success_rate"].value.value_or(1); };
   const row& worst = *std::ranges::min_element(rows, {}, success);
-  if (success(worst) >= 1) {
-    if (worst.writes()) to.add({sentence_of(msg<"short_full_success">(), in), text_role::note});
-    return;
-  }
+  if (success(worst) >= 1 && !worst.writes()) return;
   const std::string name =
       name_with_options(worst) + (worst.sweep.empty() ? "" : ", ") + worst.sweep;
-  to.add(
-      {sentence_of(msg<"short_success">(worst.cell("success_rate"), name), in), text_role::note});
+  const message note = success(worst) >= 1 ? msg<"short_full_success">()
+                                           : msg<"short_success">(worst.cell("success_rate"), name);
+  to.add({sentence_of(note, in), text_role::note}, {.id = success_rates_id});
 }
 
 }  // namespace
 
-void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
+void add_screen(sheet_table table, const std::vector<row_refs>& sources, const findings& found,
+                layout_parts& to, int lone_failure_order) {
+  if (found.all_rows().empty()) return;
+  const auto failing = std::ranges::count_if(found.all_rows(), often_fails);
+  for (sheet_column& c : table.columns) {
+    if (c.covers == success_rates_id && failing > 0)
+      c.drop_order = failing > 1 ? 0 : lone_failure_order;
+  }
+  table.columns.front().is_prose = true;
+  table.row_ranks = screen_ranks(sources);
+  to.screen.add_table(std::move(table),
+                      {.level = priority::shortened, .fewest = fewest_screen_rows});
+  found.add_notes(to.screen);
+  add_lowest_success(found.all_rows(), to.in, to.screen);
+}
+
+sheet_table add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
   sheet_table table{"", {}};
   table.rows.resize(rows.size());
   const auto add_column = [&](sheet_column head, auto cell) {
     table.columns.push_back(std::move(head));
     for (std::size_t i = 0; i < rows.size(); ++i) table.rows[i].push_back(cell(rows[i]));
   };
-  const auto add_key_if_it_varies = [&](std::string_view head, auto text) {
+  const auto add_key_if_it_varies = [&](std::string_view head, medium shown, auto text) {
     if (distinct(rows, text).size() < 2) return;
-    add_column({"", translated(head, to.in), false},
+    add_column({.group = "", .name = translated(head, to.in), .is_number = false, .in = shown},
                [&text](const row* r) { return sheet_cell{text(r)}; });
   };
   add_column({"", translated("lock", to.in), false},
@@ -176,23 +152,24 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
     // A URL is shown only if two clusters are of one kind.
     const bool is_kind_enough =
         distinct(rows, &row::cluster).size() == distinct(rows, &row::topology).size();
-    add_key_if_it_varies("cluster mode", [=](const row* r) {
+    add_key_if_it_varies("cluster mode", medium::all, [=](const row* r) {
       return is_kind_enough && !r->cluster.empty() ? r->cluster : r->topology;
     });
   }
-  if (to.is_brief || to.is_markdown) {
-    add_key_if_it_varies("scenario",
-                         [&to](const row* r) { return translated(r->scenario, to.in); });
-    add_key_if_it_varies("setting", [](const row* r) { return r->sweep; });
-  }
+  // HTML has these in the headings of the rows.
+  const medium without_headings = medium::summary | medium::markdown;
+  add_key_if_it_varies("scenario", without_headings,
+                       [&to](const row* r) { return translated(r->scenario, to.in); });
+  add_key_if_it_varies("setting", without_headings, [](const row* r) { return r->sweep; });
   table.key_columns = table.columns.size();
   std::vector<main_metric> metrics(main_metrics.begin(), main_metrics.end());
   // In a sweep, a cost is often the price of the better latency, so it outlasts p50.
   for (const std::string_view cost : notable_costs(rows))
     metrics.push_back({cost, rows.front()->sweep.empty() ? 1 : 5});
-  const bool joins_losses = to.is_brief && all_write(rows);
-  if (all_write(rows)) metrics.assign(write_metrics.begin(), write_metrics.end());
-  if (!joins_losses) metrics.push_back({"lost_updates"});
+  const bool joins_losses = all_write(rows);
+  const medium separate = joins_losses ? medium::full : medium::all;
+  if (joins_losses) metrics.assign(write_metrics.begin(), write_metrics.end());
+  metrics.push_back({"lost_updates"});
   for (const main_metric& metric : metrics) {
     const auto has_it = [&metric](const row* r) {
       return (*r)[r->headline(metric.name)].value.has_value();
@@ -203,18 +180,24 @@ void add_main_metrics(const row_refs& rows, findings& found, layout_parts& to) {
         metric.name == "p99" && 2 * std::ranges::count_if(rows, has_it) < std::ssize(rows);
     add_column({.group = "",
                 .name = metric_heading(metric.name, to.in),
-                .drop_order = is_sparse ? 1 : metric.drop_order},
+                .drop_order = is_sparse ? 1 : metric.drop_order,
+                .in = metric.name == "lost_updates" ? separate : medium::all,
+                .covers = metric.name == "success_rate" ? success_rates_id : ""},
                [&](const row* r) { return found.metric_cell(r, r->headline(metric.name)); });
   }
-  add_column({"", translated(joins_losses ? "lost updates" : "safety", to.in), false},
-             [&](const row* r) {
-               return joins_losses ? losses_cell(r, found, to.in) : found.safety_cell({r});
-             });
-  for (const row* r : rows) {
-    to.sources.push_back({r});
-    if (!to.is_brief && !to.is_markdown) table.row_headings.push_back(scenario_text(*r, to.in));
+  std::vector<row_refs> sources;
+  for (const row* r : rows) sources.push_back({r});
+  found.add_safety_column(sources, table, separate);
+  if (joins_losses) {
+    add_column({.group = "",
+                .name = translated("lost updates", to.in),
+                .is_number = false,
+                .in = medium::summary},
+               [&](const row* r) { return losses_cell(r, found, to.in); });
   }
-  to.tables.push_back(std::move(table));
+  add_screen(table, sources, found, to);
+  for (const row* r : rows) table.row_headings.push_back(scenario_text(*r, to.in));
+  return table;
 }
 
 void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& to) {
@@ -238,74 +221,25 @@ void add_scenarios(const std::vector<row>& rows, findings& found, layout_parts& 
     add_fastest(found, its, scenarios.size() > 1, to);
     all.insert(all.end(), its.begin(), its.end());
   }
-  add_main_metrics(all, found, to);
-  found.add_notes(to);
+  to.tables.add_table(add_main_metrics(all, found, to));
+  found.add_notes(to.notes);
 }
 
-void fit_for_review(sheet_section& section) {
-  std::vector<sheet_block> blocks;
-  for (sheet_block& block : section.blocks) {
-    auto* const table = std::get_if<sheet_table>(&block.content);
-    while (table != nullptr && table->columns.size() > most_review_columns && drop_column(*table)) {
-    }
-    // The columns that remain continue in another table, after the key columns.
-    while (table != nullptr && table->columns.size() > most_review_columns) {
-      sheet_table first = *table;
-      const auto split = [keys = table->key_columns](auto& head, auto& rest) {
-        head.erase(head.begin() + most_review_columns, head.end());
-        rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(keys),
-                   rest.begin() + most_review_columns);
-      };
-      split(first.columns, table->columns);
-      for (std::size_t i = 0; i < first.rows.size(); ++i) split(first.rows[i], table->rows[i]);
-      blocks.push_back({std::move(first)});
-    }
-    blocks.push_back(std::move(block));
-  }
-  section.blocks = std::move(blocks);
-}
-
-void add_answer(const std::vector<row>& rows, const layout_parts& parts, sheet& to) {
-  std::vector<std::string> answers = parts.answers;
-  if (answers.size() > most_answers && !parts.is_markdown) {
-    answers.resize(most_answers - 1);
-    const std::size_t rest = parts.answers.size() - answers.size();
-    answers.push_back(
-        sentence_of((to.is_brief ? msg<"short_answers"> : msg<"page_answers">)(rest), to.in));
-  }
-  add_short_verdict(rows, held_count(rows), answers, to);
-}
-
-void fill_screen(const std::vector<row>& rows, const layout_parts& parts, sheet& to) {
-  add_answer(rows, parts, to);
-  if (rows.empty()) return;
-  sheet_table table = parts.tables.at(0);
-  const std::string success = metric_heading("success_rate", to.in);
-  const auto failing = std::ranges::count_if(rows, often_fails);
-  for (sheet_column& c : table.columns) {
-    if (c.name == success && failing > 0) c.drop_order = failing > 1 ? 0 : parts.lone_failure_order;
-  }
-  drop_columns_to_fit(table, to.width);
-  sheet_section& section = to.add_section();
-  section.add_table(table);
-  section.add_all(parts.notes, text_role::note);
-  const std::size_t dropped = parts.tables[0].columns.size() - table.columns.size();
-  if (dropped > 1 || (dropped > 0 && !rows.front().sweep.empty())) {
-    section.add({sentence_of(msg<"short_columns">(dropped), to.in), text_role::note});
-  }
-  if (std::ranges::count(table.columns, success, &sheet_column::name) == 0) {
-    add_lowest_success(rows, to.in, section);
-  }
-
-  const auto lines =
-      static_cast<std::size_t>(std::ranges::count(sheet_terminal(to, to.width), '\n'));
-  // The note on the omitted rows takes a line too.
-  if (lines <= screen_lines || table.rows.size() <= fewest_screen_rows + 1) return;
-  const std::size_t omitted =
-      std::min(lines + 1 - screen_lines, table.rows.size() - fewest_screen_rows);
-  keep_rows(table, parts.sources, table.rows.size() - omitted);
-  section.blocks.front().content = std::move(table);
-  section.add({sentence_of(msg<"short_rows">(omitted), to.in), text_role::note});
+void add_answer(const std::vector<row>& rows, const layout_parts& parts, medium shown, sheet& to) {
+  // A note counts the omitted answers, and takes the place of one.
+  const std::size_t all = parts.answers.size();
+  const std::size_t kept = all > most_answers ? most_answers - 1 : all;
+  sheet_section answers;
+  const auto add = [&](medium in, pattern<arg::count> note) {
+    std::vector<std::string> texts = parts.answers;
+    texts.resize(kept);
+    if (kept < all) texts.push_back(sentence_of(note(all - kept), to.in));
+    answers.add_all(texts, text_role::line, {in});
+  };
+  add(medium::summary, msg<"short_answers">);
+  add(medium::html, msg<"page_answers">);
+  answers.add_all(parts.conclusion, text_role::line, {medium::markdown});
+  add_short_verdict(rows, held_count(rows), answers, shown, to);
 }
 
 }  // namespace lockmark::report

@@ -230,17 +230,17 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
     to.in = in;
     to.title = translated("Lock comparison", in);
     to.method = provenance_lines(provenance_of_rows(*rows), in);
-    if (to.made_for == medium::markdown) {
-      fill_comment(*rows, to);
-    } else if (to.is_brief && !wide) {
-      layout_parts parts = parts_for(to);
-      findings found(*rows, parts);
-      add_scenarios(*rows, found, parts);
-      fill_screen(*rows, parts, to);
-    } else {
-      to.sections.push_back(metrics_section(*rows, to.made_for, in, wide));
-      add_operations(*rows, to);
+    add_comment(*rows, to);
+    layout_parts parts = parts_for(to);
+    findings found(*rows, parts);
+    add_scenarios(*rows, found, parts);
+    if (!wide) {
+      to.sections.push_back(parts.screen);
+      add_answer(*rows, parts, medium::summary, to);
     }
+    const medium detailed = medium::text | medium::html | (wide ? medium::summary : medium::none);
+    to.add_section("", false, detailed).append(metrics_section(*rows, in, wide));
+    to.add_section("", false, detailed).append(operations_section(*rows, in));
   };
   return {.fill = fill,
           .json = [rows](const verdicts::verdict& v) { return table_json(*rows, v); },

@@ -23,17 +23,16 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
 
 // A table with all metrics, followed by its legend and footnotes. If a fault paused a holder, a
 // terminal shows the outcome of that in the safety column.
-sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
-                              bool wide);
+sheet_section metrics_section(const std::vector<row>& rows, language in, bool wide);
 
-// Adds a table with a line for each operation, if any row is of a mixed job.
-void add_operations(const std::vector<row>& rows, sheet& to);
+// A table with a line for each operation. Empty unless a row is of a mixed job.
+sheet_section operations_section(const std::vector<row>& rows, language in);
 
 // TPS by lock and topology, with one table per scenario.
 sheet_section tps_by_topology(const std::vector<row>& rows, language in);
 
-// Fills the comment that output_of_runs() describes.
-void fill_comment(const std::vector<row>& rows, sheet& to);
+// Adds the Markdown that output_of_runs() describes.
+void add_comment(const std::vector<row>& rows, sheet& to);
 
 provenance provenance_of_rows(const std::vector<row>& rows);
 

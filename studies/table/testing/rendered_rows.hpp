@@ -7,7 +7,7 @@
 namespace lockmark::report {
 
 inline std::string table_markdown(const std::vector<row>& rows, language in = language::english) {
-  return sheet_markdown({.sections = {metrics_section(rows, medium::markdown, in, false)}});
+  return sheet_markdown({.sections = {metrics_section(rows, in, false)}});
 }
 
 inline std::string table_terminal(const std::vector<row>& rows, std::size_t width,
