@@ -521,12 +521,14 @@ report::output runner::save_ending(const report::output& result) {
   return whole;
 }
 
-int runner::finish(const report::output& result, const std::string& epilogue) {
+int runner::finish(const report::output& result, const epilogue& after) {
   const report::output whole = save_ending(result);
   const std::string format = page_format(given_.output.format);
   if (format == "junit") return finish_with(whole, junit_text(whole, given_.saved));
   const std::string text = rendered(whole, format, given_.output.verbose);
-  return finish_with(whole, text + (format == "text" ? epilogue : ""));
+  if (format != "text") return finish_with(whole, text);
+  const bool is_summary = is_brief(stdout, given_.output.verbose);
+  return finish_with(whole, text + (is_summary ? after.of_summary : after.of_full_text));
 }
 
 int runner::finish_printed(const report::output& result) {

@@ -36,6 +36,12 @@ struct planned_run {
   bool is_trial = false;  // it only helps to plan other runs, so no metric keeps its results
 };
 
+// Follows the result in the text format.
+struct epilogue {
+  std::string of_summary{};
+  std::string of_full_text{};
+};
+
 class runner {
  public:
   // Checks the output options and opens the folder of --resume. Starts nothing. `run` saves its
@@ -124,9 +130,8 @@ class runner {
   // save() have taken ten times as long as that save.
   bool is_time_to_save() const;
   // Completes the index, writes the JUnit file, prints the result in the requested format, and
-  // waits for a last scrape. `epilogue` follows the text format. The last line names the page.
-  // Returns the exit status.
-  int finish(const report::output& result, const std::string& epilogue = "");
+  // waits for a last scrape. The last line names the page. Returns the exit status.
+  int finish(const report::output& result, const epilogue& after = {});
   // The same for a command that has printed its result.
   int finish_printed(const report::output& result);
 

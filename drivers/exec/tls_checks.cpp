@@ -144,10 +144,7 @@ task<std::vector<std::string>> check_certificate_names(loop& l, config::target s
   const std::vector<std::error_code> errors = co_await gather(l, servers.hosts.size(), handshake);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     const std::string host = to_string(config::server_behind(servers, servers.hosts[i]));
-    const std::string problem = errors[i].message();
-    if (problem.find(other_name_advice) != std::string::npos) {
-      throw usage_error("{}: {}", host, problem);
-    }
+    if (is_name_mismatch(errors[i])) throw usage_error("{}: {}", host, errors[i].message());
     if (errors[i] != std::errc::timed_out) continue;
     warnings.push_back(fmt::format(
         "{} did not finish a TLS handshake in time, so lockmark has not checked its certificate",

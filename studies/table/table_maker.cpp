@@ -411,17 +411,14 @@ int table_maker::finish() {
   const report::output result = runner_.ended(with_sweep_gaps(table_).output(in, given_.wide));
   runner_.save_report(result);
   const std::filesystem::path& out = runner_.folder().path();
-  const bool is_short = is_brief(stdout, given_.output.verbose);
-  std::string next_steps = is_short ? "" : "\n";
   const std::string next = next_command(context_, table_.comparison().rows, out);
-  // The runner says how to resume, and on a terminal it names the report.
-  if (!next.empty() && !runner::is_interrupted()) {
-    next_steps += text_of(msg<"closing_next">(next), in) + "\n";
-  }
-  if (!is_short || given_.output.quiet) {
-    next_steps += text_of(msg<"closing_report">((out / "report.html").string()), in) + "\n";
-  }
-  return runner_.finish(result, next_steps);
+  // The runner says how to resume, and after a summary it names the report.
+  const bool has_next = !next.empty() && !runner::is_interrupted();
+  const std::string next_line = has_next ? text_of(msg<"closing_next">(next), in) + "\n" : "";
+  const std::string page =
+      text_of(msg<"closing_report">((out / "report.html").string()), in) + "\n";
+  return runner_.finish(result, {.of_summary = next_line + (given_.output.quiet ? page : ""),
+                                 .of_full_text = "\n" + next_line + page});
 }
 
 int run_table(const context& c, table_options& g) {

@@ -159,7 +159,7 @@ std::string_view durability_between(std::string_view before, std::string_view af
   if (syncs > 0) return durability::each_change;
   // A member can apply a write while it is still syncing that one.
   const bool has_written = growth("etcd_server_proposals_applied_total") >= 2;
-  return has_written ? "as the kernel writes" : durability::each_change_assumed;
+  return has_written ? durability::left_to_kernel : durability::each_change_assumed;
 }
 
 metrics_page read_page(std::string_view answer) {

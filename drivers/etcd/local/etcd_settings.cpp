@@ -4,6 +4,7 @@
 #include "deploy/local/server_settings.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/etcd/local/etcd.hpp"
+#include "harness/base/durability.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 
@@ -18,7 +19,7 @@ void add_etcd_setting(server_spec& server, const std::string& name, const std::s
 std::string_view etcd_durability(const server_settings& settings) {
   const bool skips_sync =
       matches_any("1 t T true True TRUE", found_in(settings, "unsafe-no-fsync"));
-  return skips_sync ? "as the kernel writes" : "";
+  return skips_sync ? durability::left_to_kernel : "";
 }
 
 // etcd cannot be asked for its flags. It rejects invalid values, except for those handled here.

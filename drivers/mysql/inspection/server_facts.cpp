@@ -156,7 +156,7 @@ std::string durability_of(const description& said) {
   // MariaDB 11.0 replaced innodb_flush_method. It still accepts nosync, but syncs the log anyway.
   const bool has_flush_method = setting(said, "server.innodb_log_file_write_through").empty();
   if (has_flush_method && setting(said, "server.innodb_flush_method") == "nosync") {
-    return "as the kernel writes";
+    return durability::left_to_kernel;
   }
   // Only MariaDB has this value, which syncs both the prepare and the commit record.
   if (flushed == "3") return std::string{durability::each_commit};
@@ -166,7 +166,8 @@ std::string durability_of(const description& said) {
   const std::string synced = setting(said, "server.sync_binlog");
   if (flushed != "1") {
     const auto every_s = whole_number(setting(said, "server.innodb_flush_log_at_timeout"));
-    return fmt::format("all but {} s{}", std::max<std::uint64_t>(1, every_s.value_or(1)),
+    return fmt::format("{}{} s{}", durability::all_but,
+                       std::max<std::uint64_t>(1, every_s.value_or(1)),
                        has_log && synced == "1" ? durability::binary_log_synced : "");
   }
   if (!has_log || synced == "1") return std::string{durability::each_commit};

@@ -8,6 +8,7 @@
 
 #include "drivers/postgres/connection/overrides.hpp"
 #include "drivers/sql/options.hpp"
+#include "harness/base/durability.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -92,7 +93,7 @@ std::string durability_of(const description& said) {
   if (commit != "off") return "each commit";
   // An asynchronous commit reaches the disk within three cycles of the WAL writer.
   const auto cycle_ms = whole_number(setting("server.wal_writer_delay"));
-  return cycle_ms ? fmt::format("all but {} s", (3 * *cycle_ms + 999) / 1000) : "";
+  return cycle_ms ? fmt::format("{}{} s", durability::all_but, (3 * *cycle_ms + 999) / 1000) : "";
 }
 
 // `value` and `level` are the SQL expressions for a setting and for the isolation level.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/base/durability.hpp"
 #include "harness/base/process/descriptors.hpp"
 
 namespace lockmark::redis {
@@ -154,7 +155,8 @@ std::string_view durability_of(std::string_view appendonly, std::string_view app
   if (appendonly == "no") return "none";
   if (appendonly != "yes" || appendfsync.empty()) return "";
   if (appendfsync == "always") return "each change";
-  return appendfsync == "everysec" ? "all but 1 s" : "as the kernel writes";
+  return appendfsync == "everysec" ? std::string(durability::all_but) + "1 s"
+                                   : durability::left_to_kernel;
 }
 
 }  // namespace lockmark::redis

@@ -11,10 +11,9 @@ namespace lockmark::zookeeper {
 namespace {
 
 std::string remedy_for_tls(const tls_settings& settings, std::error_code error) {
+  if (is_name_mismatch(error))
+    return fmt::format(" (the certificate is not for {})", settings.server_name);
   switch (error.value()) {
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return fmt::format(" (the certificate is not for {})", settings.server_name);
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:

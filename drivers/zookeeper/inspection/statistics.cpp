@@ -86,7 +86,7 @@ std::string_view durability_of(std::span<const statistics> servers) {
     if (mntr.at("cnt_fsynctime") > 0) {
       found = durability::each_change;
     } else if (found_in(mntr, "cnt_sync_processor_queue_flush_time_ms") > 0) {
-      return "as the kernel writes";
+      return durability::left_to_kernel;
     }
   }
   return found;

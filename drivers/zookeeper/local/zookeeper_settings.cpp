@@ -7,6 +7,7 @@
 #include "deploy/local/server_settings.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/zookeeper/local/zookeeper.hpp"
+#include "harness/base/durability.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
@@ -53,7 +54,7 @@ void add_zookeeper_setting(server_spec& server, const std::string& name, const s
 }
 
 std::string_view zookeeper_durability(const server_settings& settings) {
-  return found_in(settings, "forceSync") == "no" ? "as the kernel writes" : "";
+  return found_in(settings, "forceSync") == "no" ? durability::left_to_kernel : "";
 }
 
 // The server reports few of the accepted keys, and it raises only these two to a minimum.

@@ -31,8 +31,7 @@ class category final : public std::error_category {
              "certificate (the cert and key parameters)";
     }
     if (code < first_queued) {
-      const bool has_other_name =
-          code == X509_V_ERR_HOSTNAME_MISMATCH || code == X509_V_ERR_IP_ADDRESS_MISMATCH;
+      const bool has_other_name = is_name_mismatch({code, *this});
       return fmt::format("certificate verify failed: {}{}", X509_verify_cert_error_string(code),
                          has_other_name ? fmt::format("; {}", other_name_advice) : "");
     }
@@ -128,6 +127,11 @@ std::string expected_name(const tls_settings& s, const host_port& peer) {
 }
 
 }  // namespace
+
+bool is_name_mismatch(std::error_code error) {
+  return error.category() == tls_category() && (error.value() == X509_V_ERR_HOSTNAME_MISMATCH ||
+                                                error.value() == X509_V_ERR_IP_ADDRESS_MISMATCH);
+}
 
 const std::error_category& tls_category() {
   static const category only;

@@ -57,6 +57,9 @@ class tls_context {
 // "TLS failed: tlsv13 alert certificate required".
 const std::error_category& tls_category();
 
+// Whether the server's certificate is for another name or address.
+bool is_name_mismatch(std::error_code error);
+
 // For a connection that ended before the server's first answer: with TLS 1.3 a server can reject
 // the client's certificate only after the client has finished the handshake, and its reason may be
 // lost.

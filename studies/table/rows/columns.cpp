@@ -7,9 +7,9 @@
 #include <map>
 
 #include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/base/durability.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_table.hpp"
-#include "harness/base/strings.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/footnotes.hpp"
@@ -46,14 +46,6 @@ struct metric_column {
 
 std::string or_dash(const std::string& text) {
   return text.empty() ? "-" : text;
-}
-
-// JSON and CSV keep the stored values.
-std::string durability_text(const row& r) {
-  if (std::string_view rest = r.durability; take_prefix(rest, "all but "))
-    return "may lose " + std::string(rest);
-  if (r.durability == "as the kernel writes") return "no fsync";
-  return or_dash(r.durability);
 }
 
 bool has_ranks(const std::vector<row>& rows) {
@@ -189,7 +181,9 @@ class metrics_layout {
     const auto safety = [this](const row& r) { return translated(r.shown_safety(), in_); };
     if (has_paused) add_text("holder paused", essential_keep, paused, on_terminal);
     add_text("safety", essential_keep, safety, has_paused ? medium::pages : medium::all);
-    add_text("durability", 2, [this](const row& r) { return translated(durability_text(r), in_); });
+    add_text("durability", 2, [this](const row& r) {
+      return translated(or_dash(durability::for_people(r.durability)), in_);
+    });
     add_figures(true);
     const auto state = [this](const row& r) {
       const std::string text = state_text(r);
