@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "harness/api/driver.hpp"
 #include "harness/base/async/cleanup.hpp"
 #include "harness/base/async/fd_watch.hpp"
 #include "harness/base/async/lanes.hpp"

@@ -22,6 +22,7 @@ inline constexpr std::string_view except_while_saving = "each change (except whi
 inline constexpr const char* left_to_kernel = "as the kernel writes";
 // Followed by the time whose writes a crash may lose, such as "1 s".
 inline constexpr std::string_view all_but = "all but ";
+inline constexpr std::string_view all_but_a_second = "all but 1 s";
 
 // Whatever the server's settings are, because its files are on tmpfs.
 inline constexpr std::string_view in_memory = "none (in memory)";

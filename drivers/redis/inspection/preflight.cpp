@@ -155,8 +155,7 @@ std::string_view durability_of(std::string_view appendonly, std::string_view app
   if (appendonly == "no") return "none";
   if (appendonly != "yes" || appendfsync.empty()) return "";
   if (appendfsync == "always") return "each change";
-  return appendfsync == "everysec" ? std::string(durability::all_but) + "1 s"
-                                   : durability::left_to_kernel;
+  return appendfsync == "everysec" ? durability::all_but_a_second : durability::left_to_kernel;
 }
 
 }  // namespace lockmark::redis
