@@ -201,7 +201,11 @@ report::output runner::ended(report::output result) const {
 void runner::save_report(const report::output& result) {
   const std::string page = report::render(result, "html");
   live_.stop();
-  if (command_ != "run") return save(page_name(command_), page);
+  save(page_name(command_), page);
+}
+
+void runner::save_run_page(const std::string& page, const report::output& result) {
+  live_.stop();
   try {
     write_whole_file(live_.file(), page);
   } catch (const file_error& e) {

@@ -120,6 +120,8 @@ class runner {
   report::output ended(report::output result) const;
   // Replaces the live report by the final one.
   void save_report(const report::output& result);
+  // The same for `run`, whose page is made from its folder.
+  void save_run_page(const std::string& page, const report::output& result);
   bool has_live_report() const { return !live_.file().empty(); }
 
   void save(const std::string& name, const std::string& text);

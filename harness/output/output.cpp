@@ -12,36 +12,11 @@ namespace {
 
 constexpr std::size_t most_extra_findings = 3;
 
-bool says(const sheet_section& section, const std::string& text) {
-  return std::ranges::any_of(section.blocks, [&text](const sheet_block& block) {
-    if (const auto* const list = std::get_if<sheet_list>(&block.content)) {
-      return std::ranges::any_of(
-          list->items, [&text](const list_item& item) { return item.content.text.contains(text); });
-    }
-    const auto* const said = std::get_if<sheet_text>(&block.content);
-    return said != nullptr && said->text.contains(text);
-  });
-}
-
-bool has_cell_with(const sheet& s, const std::string& text) {
-  const auto has_text = [&text](const sheet_cell& c) { return c.text.find(text) != text.npos; };
-  const auto is_in_row = [&](const auto& cells) { return std::ranges::any_of(cells, has_text); };
-  for (const sheet_section& section : s.sections) {
-    for (const sheet_block& block : section.blocks) {
-      const auto* const table = std::get_if<sheet_table>(&block.content);
-      if (table != nullptr && std::ranges::any_of(table->rows, is_in_row)) return true;
-    }
-  }
-  return false;
-}
-
-// Leaves out the limits whose results the conclusion or a table already shows.
 void add_missing_limits(sheet& to) {
+  const std::set<std::string> stated = stated_ids(to);
   for (const auto& limit : to.verdict.obligations().only({verdicts::kind::limit}).all()) {
-    const std::string line = verdicts::sentence_of(limit);
-    const std::string result = text_of(limit.why);
-    if (says(to.conclusion, line) || (!result.empty() && has_cell_with(to, result))) continue;
-    to.conclusion.add({line, text_role::line}, {.id = id_of(limit)});
+    if (stated.contains(result_id_of(limit))) continue;
+    to.conclusion.add({verdicts::sentence_of(limit), text_role::line}, {.id = id_of(limit)});
   }
 }
 
@@ -54,7 +29,7 @@ void add_headline(sheet& to) {
             {medium::summary | medium::text | medium::markdown});
   to.conclusion.blocks.insert(to.conclusion.blocks.begin(), lines.blocks.begin(),
                               lines.blocks.end());
-  to.has_headline = true;
+  to.conclusion.cover({v.reason(to.in)});
 }
 
 void add_missing_findings(sheet& to) {
@@ -92,8 +67,13 @@ std::string id_of(const verdicts::obligation& o) {
   return verdicts::sentence_of(o);
 }
 
+std::string result_id_of(const verdicts::obligation& limit) {
+  const std::string result = text_of(limit.why);
+  return result.empty() ? "" : "result: " + result;
+}
+
 void add_verdict(sheet& to) {
-  if (to.has_headline || stated_ids(to).contains(headline_id)) {
+  if (stated_ids(to).contains(headline_id)) {
     if (to.lists_findings) add_missing_findings(to);
   } else if (!to.verdict.is_green()) {
     add_headline(to);
@@ -101,13 +81,10 @@ void add_verdict(sheet& to) {
   add_missing_limits(to);
 }
 
-sheet filled_sheet(const output& result, medium made_for, const terminal& on) {
-  sheet s{.made_for = made_for,
-          .is_brief = on.is_brief,
-          .width = on.width,
-          .verdict = verdicts::conclude(result.obligations)};
+sheet filled_sheet(const output& result, medium shown) {
+  sheet s{.verdict = verdicts::conclude(result.obligations)};
   result.fill(s);
-  keep_only(on.is_brief ? medium::summary : made_for, s);
+  keep_only(shown, s);
   add_verdict(s);
   return s;
 }
@@ -118,13 +95,10 @@ std::string render(const output& result, std::string_view format, const terminal
   if (format == "csv") return result.csv(v());
   if (format == "junit") return junit_xml(junit_cases(result));
   if (format == "md") return sheet_markdown(filled_sheet(result, medium::markdown));
-  if (format == "html") {
-    return result.html ? result.html(v()) : sheet_html(filled_sheet(result, medium::html));
-  }
+  if (format == "html") return sheet_html(filled_sheet(result, medium::html));
   if (format == "text") {
-    return result.text
-               ? result.text(on, v())
-               : sheet_terminal(filled_sheet(result, medium::terminal, on), on.width, on.look);
+    return on.is_brief ? sheet_summary(filled_sheet(result, medium::summary), on.width, on.look)
+                       : sheet_terminal(filled_sheet(result, medium::text), on.width, on.look);
   }
   throw usage_error("unknown format {}; use text, md, html, json, csv or junit", format);
 }

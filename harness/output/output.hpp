@@ -29,23 +29,24 @@ struct output {
   std::function<std::string(const verdicts::verdict&)> json{};
   std::function<std::string(const verdicts::verdict&)> csv{};
   std::vector<test_case> cases{};  // for JUnit
-  // Optional replacements for the sheet, for a result that is not a table.
-  std::function<std::string(const terminal&, const verdicts::verdict&)> text{};
-  std::function<std::string(const verdicts::verdict&)> html{};
   verdicts::ledger obligations{};
   std::string command{};  // "table"; empty if no single command made the result
 };
 
-sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
+// The blocks for one medium, with the verdict.
+sheet filled_sheet(const output& result, medium shown);
 
 // The id of a block that states a finding or a limit.
 std::string id_of(const verdicts::obligation& o);
+// Covers a limit by its result alone, in a place that shows whose limit it is.
+std::string result_id_of(const verdicts::obligation& limit);
 
-// The id of a block that states the verdict. It replaces the usual headline in its media.
+// The id of a block that states the verdict. A sheet that has or covers it in some medium
+// does not get the usual headline there.
 inline constexpr const char* headline_id = "headline";
 
 // Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
-// It adds nothing that the conclusion already says.
+// It adds nothing whose id the sheet has or covers.
 void add_verdict(sheet& to);
 
 // Its cases, and one more for the whole command if none of them is as bad as its verdict.

@@ -82,16 +82,12 @@ void print_run(const context& c, const run_options& g, const executed& done) {
   }
 }
 
-void save_page(runner& runs, const std::filesystem::path& run_folder, report::output result) {
-  if (!runs.has_live_report()) return;
-  result.html = [&run_folder](const verdicts::verdict&) {
-    try {
-      return report::html::page({run_folder});
-    } catch (const usage_error& e) {
-      return report::html::live_page({.command = "run", .error = e.what()}, {}, {});
-    }
-  };
-  runs.save_report(result);
+std::string run_page(const std::filesystem::path& run_folder) {
+  try {
+    return report::html::page({run_folder});
+  } catch (const usage_error& e) {
+    return report::html::live_page({.command = "run", .error = e.what()}, {}, {});
+  }
 }
 
 // The summary includes the limits and the reason for its verdict.
@@ -213,7 +209,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
     print_message("lockmark: " + v.reason());
   }
   if (!is_summary) print_run(c, g, done);
-  save_page(runs, done.folder, result);
+  if (runs.has_live_report()) runs.save_run_page(run_page(done.folder), result);
   if (is_summary) print_brief_run(c, done);
   const verdicts::verdict with_files = verdicts::conclude(runs.ended(result).obligations);
   if (with_files.is() == verdicts::grade::error && v.is() != verdicts::grade::error) {

@@ -9,6 +9,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/console/wrap.hpp"
 #include "studies/audit/case_list.hpp"
 
 namespace lockmark::cli {
@@ -37,18 +38,14 @@ std::vector<std::string> group_lines(std::vector<audit::case_result> cases) {
   return lines;
 }
 
-std::vector<std::string> case_lines(const std::vector<audit::case_result>& cases) {
-  std::vector<std::string> lines;
+std::string case_lines(const std::vector<audit::case_result>& cases) {
+  std::string lines;
   for (const audit::case_result& c : cases) {
     const std::string& reason = c.shown.finding;
-    lines.push_back(
-        fmt::format("{:<29} {}", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")"));
+    lines +=
+        fmt::format("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
   }
   return lines;
-}
-
-report::sheet_figure unwrapped(std::vector<std::string> lines) {
-  return {.draw = [lines = std::move(lines)](std::size_t, const report::style&) { return lines; }};
 }
 
 std::string each_case_json(const std::vector<audit::case_result>& cases) {
@@ -63,14 +60,9 @@ std::string each_case_json(const std::vector<audit::case_result>& cases) {
 
 void list_cases(const std::vector<audit::case_result>& cases, const audit_options& given) {
   if (given.output.format == "json") return print_result(each_case_json(cases));
-  const auto fill = [&](report::sheet& to) {
-    to.has_headline = true;  // a list has no verdict
-    report::sheet_section& section = to.add_section();
-    if (given.plan.only.empty())
-      section.add_figure(unwrapped(group_lines(cases)), {report::medium::summary, "cases"});
-    section.add_figure(unwrapped(case_lines(cases)), {.id = "cases"});
-  };
-  print_result(rendered({.fill = fill}, "text", given.output.verbose));
+  report::sheet summary;
+  summary.conclusion.add_all(group_lines(cases), report::text_role::paragraph);
+  print_listing(summary, case_lines(cases), given.output.verbose || !given.plan.only.empty());
 }
 
 std::vector<audit::case_result> cases_without_server(const audit_options& given) {

@@ -164,12 +164,12 @@ void add_fault_answer(const std::vector<fault_cell>& cells, const cells_by_resul
                       sheet& to) {
   const std::string word = to.verdict.word();
   const std::string answer = answer_sentence(cells, *groups.begin()->second.front(), to.verdict);
-  to.has_headline = !answer.empty();
-  if (to.has_headline) {
+  if (!answer.empty()) {
     to.conclusion.add({.text = word + ": " + answer,
                        .role = text_role::headline,
                        .shade = tone_of(to.verdict),
-                       .emphasis = word});
+                       .emphasis = word},
+                      {.id = headline_id});
   }
   if (cells.size() > 1) to.conclusion.add({tally_text(groups)});
   add_unfinished_work(to.verdict, to.conclusion);

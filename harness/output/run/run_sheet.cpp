@@ -87,7 +87,8 @@ void fill_run(const recorded_run& run, const row& r, const std::filesystem::path
   const std::string title = fmt::format("{}{}{} on {}", name_of_lock(r),
                                         r.scenario.empty() ? "" : ", ", r.scenario, run.run.target);
   to.markdown_title = title;
-  to.is_comment = to.has_headline = true;
+  to.is_comment = true;
+  to.conclusion.cover({headline_id});
   to.summary_lines = run_summary_lines + (run.what_if ? what_if_summary_lines : 0);
   sheet_section& full = to.add_section("", false, medium::full);
   full.add({title}, {medium::text});

@@ -21,7 +21,6 @@ enum class medium : std::uint8_t {
   pages = markdown | html,
   full = text | pages,
   all = summary | full,
-  terminal = text,  // for sheet::made_for
 };
 
 constexpr medium operator|(medium a, medium b) {

@@ -34,6 +34,10 @@ void sheet_section::add_figure(sheet_figure figure, placement place) {
   blocks.push_back({std::move(figure), std::move(place)});
 }
 
+void sheet_section::cover(std::vector<std::string> ids, medium shown) {
+  add_list({}, {.in = shown, .covers = std::move(ids)});
+}
+
 void sheet_section::append(const sheet_section& other, medium shown) {
   for (sheet_block block : other.blocks) {
     block.place.in = block.place.in & other.in & shown;

@@ -231,16 +231,13 @@ struct sheet_section {
   void add_figure(sheet_figure figure, placement place = {});
   // As one list.
   void add_all(const std::vector<std::string>& texts, text_role role, placement place = {});
+  // Shows nothing, but leaves out the blocks that have these ids.
+  void cover(std::vector<std::string> ids, medium shown = medium::all);
   // Adds the blocks of another section, for those of their media that are in `shown`.
   void append(const sheet_section& other, medium shown = medium::all);
 };
 
 struct sheet {
-  // Deprecated: use placements.
-  medium made_for = medium::html;
-  bool is_brief = false;
-  std::size_t width = 200;
-
   language in = language::english;
   std::string title{};           // of the HTML page
   std::string markdown_title{};  // may be empty
@@ -251,13 +248,11 @@ struct sheet {
   sheet_section conclusion{};
   bool starts_with_conclusion = false;
   verdicts::verdict verdict = verdicts::conclude({});
-  bool has_headline = false;    // the conclusion states the verdict in its own words
-  bool lists_findings = false;  // it should also name each finding, which add_verdict() completes
+  bool lists_findings = false;        // add_verdict() adds up to three findings that it lacks
   std::vector<std::string> method{};  // with the provenance; HTML folds it, at the end
   std::vector<sheet_section> sections{};
   std::size_t summary_lines = 21;       // leaves room for the path of the report and the prompt
   std::size_t most_columns = no_limit;  // of a terminal that it uses
-  std::string html_style{};             // from a template, for the markup of its figures
   // A Markdown table with more columns loses those that allow it, and is then split.
   std::size_t most_markdown_columns = no_limit;
 

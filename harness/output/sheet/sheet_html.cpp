@@ -184,8 +184,7 @@ html_page page_of(sheet s) {
                                 {"starts_open", section.starts_open},
                                 {"blocks", blocks_data(section)}});
   }
-  return {
-      .in = s.in, .title = s.title, .style = s.html_style, .main = filled_markup("sheet", data)};
+  return {.in = s.in, .title = s.title, .main = filled_markup("sheet", data)};
 }
 
 std::string sheet_html(const sheet& s) {

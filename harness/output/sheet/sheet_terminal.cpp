@@ -143,7 +143,6 @@ std::string summary_text(const sheet& s, std::size_t width, const style& look) {
 }
 
 std::string sheet_terminal(const sheet& s, std::size_t width, const style& look) {
-  if (s.is_brief) return sheet_summary(s, width, look);
   terminal_writer out(s.in, false, usable_width(s, width), look);
   for (const sheet_section& section : full_sections(s, medium::text)) out.add(section);
   return out.finish();

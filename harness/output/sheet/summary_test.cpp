@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/output/output.hpp"
 #include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::report {
@@ -58,6 +59,22 @@ TEST(sheet_media, state_each_fact_once) {
   s.conclusion.add({"INVALID: noise"}, {.in = medium::summary, .covers = {"b"}});
   EXPECT_EQ(sheet_summary(s, 80), "first\n\nINVALID: noise\n");
   EXPECT_EQ(sheet_terminal(s, 80), "first\nnoise\n");
+}
+
+TEST(sheet_media, add_the_headline_and_the_limits_that_nothing_covers) {
+  using verdicts::kind;
+  using verdicts::state;
+  const verdicts::obligation slow{kind::limit, "--require p99<1s", state::refuted, 1,
+                                  "p99 was 2 s"};
+  const verdicts::obligation fast{kind::limit, "--require tps>1", state::proven, 1, "TPS was 5"};
+  output result;
+  result.obligations.prove(kind::completed, 1);
+  result.obligations.record(slow);
+  result.obligations.record(fast);
+  result.fill = [&fast](sheet& to) { to.conclusion.cover({result_id_of(fast)}, medium::summary); };
+  const std::string headline = "FAILED: --require p99<1s: p99 was 2 s\n";
+  EXPECT_EQ(render(result, "text", {80, {}, true}), headline);
+  EXPECT_EQ(render(result, "text"), headline + "--require tps>1: TPS was 5\n");
 }
 
 TEST(sheet_media, align_facts_and_draw_figures) {

@@ -245,7 +245,8 @@ void add_page_conclusion(const audit_result& r, report::sheet& to) {
 void fill_audit(const audit_result& r, bool verbose, report::sheet& to) {
   to.title = "Audit of " + title_of(r);
   to.markdown_title = "lockmark audit of " + title_of(r);
-  to.has_headline = to.is_comment = to.starts_with_conclusion = true;
+  to.is_comment = to.starts_with_conclusion = true;
+  to.conclusion.cover({report::headline_id});
   if (!verbose) add_digest(r, to);
   add_log(r, verbose, to.verdict,
           to.add_section("", false, verbose ? medium::text | medium::summary : medium::text));

@@ -220,7 +220,8 @@ report::output studies_output(std::vector<json> content, std::string saved) {
   const auto studies = std::make_shared<study_list>();
   for (const json& study : content) studies->push_back(load_study(study));
   const auto fill = [studies](report::sheet& to) {
-    to.has_headline = to.lists_findings = true;
+    to.conclusion.cover({report::headline_id});
+    to.lists_findings = true;
     studies->size() == 1 ? fill_study(studies->front(), to) : fill_comparison(*studies, to);
   };
   const auto document = [content = std::move(content),

@@ -273,16 +273,16 @@ void cover_quoted(const std::vector<std::string>& saved, medium in, const study_
     return !fact.empty() &&
            std::ranges::any_of(saved, [&](const auto& s) { return s.contains(fact); });
   };
-  report::placement place{in};
+  std::vector<std::string> ids;
   for (const verdicts::obligation& o : to.verdict.findings()) {
-    if (is_quoted(text_of(o.why))) place.covers.push_back(report::id_of(o));
+    if (is_quoted(text_of(o.why))) ids.push_back(report::id_of(o));
   }
   for (const saved_study& study : studies) {
     for (const std::string& note : study.notes) {
-      if (is_quoted(note)) place.covers.push_back(note_text(studies, study, note));
+      if (is_quoted(note)) ids.push_back(note_text(studies, study, note));
     }
   }
-  to.conclusion.add_list({}, std::move(place));
+  to.conclusion.cover(std::move(ids), in);
 }
 
 }  // namespace lockmark::capacity

@@ -231,7 +231,8 @@ void add_statistics(const outcome& o, report::sheet& to) {
 
 void fill_outcome(const outcome& o, report::sheet& to) {
   to.title = "Regression gate";
-  to.has_headline = to.is_comment = to.starts_with_conclusion = true;
+  to.is_comment = to.starts_with_conclusion = true;
+  to.conclusion.cover({report::headline_id});
   add_summary_conclusion(o, to);
   add_full_conclusion(o, to);
   const std::string heading = fmt::format("gate {}: {}", o.job, pairs_text(o));

@@ -198,7 +198,7 @@ void fill_trend(sessions history, report::sheet& to) {
       to.add_section().add_table(std::move(table), {report::medium::summary});
     }
     to.conclusion.add({trend_summary(records), report::text_role::line});
-    to.has_headline = true;
+    to.conclusion.cover({report::headline_id});
   }
 }
 

@@ -35,8 +35,8 @@ comparison two_locks() {
   return c;
 }
 
-sheet sheet_of(const comparison& c, language in, medium made_for = medium::terminal) {
-  return filled_sheet(output_of(c, in, false), made_for);
+sheet sheet_of(const comparison& c, language in, medium shown = medium::text) {
+  return filled_sheet(output_of(c, in, false), shown);
 }
 
 const sheet_table& table_in(const sheet& s) {

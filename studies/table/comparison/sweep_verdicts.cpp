@@ -8,6 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_comparison.hpp"
 #include "harness/base/messages/catalog_verdict.hpp"
+#include "harness/output/output.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/language.hpp"
@@ -128,16 +129,19 @@ std::vector<std::string> verdict_clauses(const judged_values& all, language in) 
 }
 
 // The reason for the verdict, followed by the results of the other limits.
-std::string reason_text(const judged_value& value, language in) {
+sheet_cell reason_cell(const judged_value& value, language in) {
   const verdicts::verdict& v = value.verdict;
+  sheet_cell cell;
   std::vector<std::string> parts;
   if (!v.is_green()) parts.push_back(v.reason(in));
   for (const verdicts::obligation& limit : v.obligations().only({kind::limit}).all()) {
     const std::string text = verdicts::sentence_of(limit, in);
     const bool is_of_first = limit.is == verdicts::state::proven && value.result->runs.size() > 1;
     parts.push_back(is_of_first ? text_of(msg<"sweep_first_run">(text), in) : text);
+    cell.covers.push_back(result_id_of(limit));
   }
-  return parts.empty() ? "-" : joined(distinct(parts), {}, semicolon(in));
+  cell.text = parts.empty() ? "-" : joined(distinct(parts), {}, semicolon(in));
+  return cell;
 }
 
 sheet_table verdict_table(const std::string& lock, const std::string& key, const judged_values& all,
@@ -151,7 +155,7 @@ sheet_table verdict_table(const std::string& lock, const std::string& key, const
     table.rows.push_back({{v.value},
                           found.exclusion_cell({v.result}),
                           {v.verdict.word(in), tone_of(v.verdict)},
-                          {reason_text(v, in)}});
+                          reason_cell(v, in)});
   }
   return table;
 }

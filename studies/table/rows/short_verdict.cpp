@@ -132,6 +132,7 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
   to.conclusion.append(answers, medium::pages & shown);
   // Markdown has more detail, because its reader has no --verbose and no folded sections.
   for (const finding_group& group : groups) {
+    to.conclusion.cover({group.text}, shown);
     if (!leads_with_finding || &group != &groups.front()) add(group.line(to.in));
     if (group.subjects.empty()) continue;
     const message similar = msg<"table_same_kind">(joined(distinct(group.subjects), {}, "; "));
@@ -150,10 +151,8 @@ void add_short_verdict(const std::vector<row>& rows, const message& if_passed,
     add({caveat + " (" + text_of(bound->why, to.in) + ")"}, medium::markdown);
   }
   // The findings cover the unmet limits. add_verdict() would list every limit of every row.
-  placement limits{medium::summary & shown};
   for (const verdicts::obligation& o : v.obligations().only({verdicts::kind::limit}).all())
-    limits.covers.push_back(id_of(o));
-  to.conclusion.add_list({}, limits);
+    to.conclusion.cover({id_of(o)}, medium::summary & shown);
 }
 
 }  // namespace lockmark::report
