@@ -169,7 +169,7 @@ std::string effect_text(const stored::tried_change& c) {
                                metric, e.before_is_bound ? "over " : "", text(e.before.value_or(0)),
                                e.after_is_bound ? "over " : "", text(e.after.value_or(0))));
   };
-  add(g.tps, "TPS", c.tps, report::rate_text);
+  add(g.tps, "TPS", c.tps, [](double per_s) { return report::rate_text(per_s); });
   add(g.success, "the success rate", c.success_rate, report::share_text);
   add(g.p99, "p99", c.p99_ns, report::ns_text);
   return joined(better, {}, " and ") + (worse.empty() ? "" : ", but " + joined(worse, {}, " and "));
