@@ -37,12 +37,20 @@ run.loop:
 run.instances: The number of simulated application processes.
 run.clients_per_instance: The number of clients in each instance.
 run.keys: The number of lock keys.
-run.wait_ns: The acquire timeout. For a mixed job, the shortest one.
-run.lease_ns: The length of the lease.
+run.wait_ns:
+  description: The acquire timeout. For a mixed job, the shortest one.
+  minimum: 0
+run.lease_ns:
+  description: The length of the lease.
+  minimum: 0
 run.rtt_ns?:
-  The delay that lockmark's proxies added to each round trip between clients and servers. Added in
-  1.6.
-run.rtt_jitter_ns?: The maximum random delay that was added on top of `rtt_ns`. Added in 1.11.
+  description:
+    The delay that lockmark's proxies added to each round trip between clients and servers. Added in
+    1.6.
+  minimum: 0
+run.rtt_jitter_ns?:
+  description: The maximum random delay that was added on top of `rtt_ns`. Added in 1.11.
+  minimum: 0
 run.started_utc: The start of the measurement window, in ISO 8601 format.
 run.window_s: The length of the measurement window.
 run.warmup_s: The length of the warm-up.
@@ -160,9 +168,11 @@ verdict.progress.keys.state:
   description: The progress verdict for this key.
   enum: [ok, unconfirmed, expected, stuck]
 verdict.progress.keys.blocked_ns:
-  How long the key stayed locked after the last event that could explain the blockage.
+  description: How long the key stayed locked after the last event that could explain the blockage.
+  minimum: 0
 verdict.progress.keys.allowed_ns:
-  How long the key may stay locked, given the lock's lease, session timeout or sweeper.
+  description: How long the key may stay locked, given the lock's lease, session timeout or sweeper.
+  minimum: 0
 verdict.progress.keys.text: A description of the finding.
 verdict.progress.keys.message: The description in machine-readable form.
 verdict.progress.unserved?:
@@ -339,7 +349,9 @@ faults?:
 faults.kind: The fault's action and target, such as `kill_master`.
 faults.text: A description of the fault.
 faults.at_s: The start of the fault, relative to the start of the measurement window.
-faults.for_s: The duration of the fault, or 0 for an instantaneous fault.
+faults.for_s:
+  description: The duration of the fault, or 0 for an instantaneous fault.
+  minimum: 0
 faults.recovery_ns:
   The time from the fault until grants resumed, or null if they never resumed. Since version 1.6,
   this is the time for the key that recovered last.
@@ -358,8 +370,10 @@ faults.agrees:
   True if the measured recovery time matches the prediction. Null if there is no prediction or the
   run ended too early to compare.
 faults.blocked_ns?:
-  How long after the fault requests still showed that a key was blocked. The lock recovered between
-  this time and `recovery_ns`. Always 0 for a standby job. Added in 1.21.
+  description:
+    How long after the fault requests still showed that a key was blocked. The lock recovered
+    between this time and `recovery_ns`. Always 0 for a standby job. Added in 1.21.
+  minimum: 0
 faults.harmless?:
   True if the fault only delayed calls briefly, so that it excuses nothing. Added in 1.21.
 
@@ -386,7 +400,9 @@ marks?:
     generator. Added in 1.2.
   items: {additionalProperties: false}
 marks.at_s: The start of the event, relative to the start of the measurement window.
-marks.for_s: The duration of the event, or 0 for an instantaneous event.
+marks.for_s:
+  description: The duration of the event, or 0 for an instantaneous event.
+  minimum: 0
 marks.kind: The type of event, such as `kill_master` or `host_lost`.
 marks.text: A description of the event.
 
@@ -493,9 +509,14 @@ fairness.owner_change_share:
 fairness.working_set_size:
   The mean number of different clients that acquired the key in a fairness window.
 fairness.grants_to_reacquire_median:
-  The median number of grants until the same client acquired the key again.
-fairness.bypass_p99: The p99 of the number of later arrivals that overtook a waiting client.
-fairness.bypass_max: The largest number of later arrivals that overtook a waiting client.
+  description: The median number of grants until the same client acquired the key again.
+  minimum: 0
+fairness.bypass_p99:
+  description: The p99 of the number of later arrivals that overtook a waiting client.
+  minimum: 0
+fairness.bypass_max:
+  description: The largest number of later arrivals that overtook a waiting client.
+  minimum: 0
 fairness.longest_wait_ns:
   The longest wait that overlaps the measurement window, from the first request. It includes failed
   attempts.
@@ -512,14 +533,18 @@ fairness.worst_success?:
 fairness.worst_success.client: The client's number.
 fairness.worst_success.attempts: The number of attempts by this client.
 fairness.worst_success.granted: The number of grants to this client.
-fairness.worst_success.rate: The client's success rate, from 0 to 1.
+fairness.worst_success.rate:
+  description: The client's success rate, from 0 to 1.
+  minimum: 0
 fairness.worst_response?:
   The client with the highest p99 latency. It is measured only in runs with up to 400 clients. Added
   in 1.5.
 fairness.worst_response.client: The client's number.
 fairness.worst_response.quantiles: The client's p99, accurate to two significant digits.
 fairness.worst_response.quantiles.q: The quantile, 0.99.
-fairness.worst_response.quantiles.n: The number of attempts by this client.
+fairness.worst_response.quantiles.n:
+  description: The number of attempts by this client.
+  minimum: 0
 fairness.worst_response.quantiles.supported:
   True if the client made enough attempts to estimate the p99, or to show that it exceeds the
   acquire timeout.
@@ -556,7 +581,9 @@ server_cpu.core_wait_share?:
 cost_per_acquire:
   The traffic per grant, including the warm-up and the drain. Client-side traffic is null for
   external clients.
-cost_per_acquire.grants: The number of grants, including the warm-up and the drain.
+cost_per_acquire.grants:
+  description: The number of grants, including the warm-up and the drain.
+  minimum: 0
 cost_per_acquire.client_commands_per_grant: Commands sent by the clients, per grant.
 cost_per_acquire.round_trips_per_grant: Round trips to the servers, per grant.
 cost_per_acquire.bytes_out_per_grant: Bytes sent by the clients, per grant.
@@ -746,7 +773,10 @@ hosts.clock.error_p50_ns:
 hosts.clock.error_p99_ns: The p99 uncertainty of the agent's timestamps.
 hosts.clock.error_max_ns: The maximum uncertainty of the agent's timestamps.
 hosts.late_ns:
-  The longest time by which a command from the coordinator arrived after it was due to take effect.
+  description:
+    The longest time by which a command from the coordinator arrived after it was due to take
+    effect.
+  minimum: 0
 hosts.lost:
   True if the coordinator lost contact with the agent. The run has no data from this agent after its
   `host_lost` mark.
@@ -933,7 +963,9 @@ $time_ns:
 
 $quantile: A latency quantile over all attempts, with its 95% confidence interval.
 $quantile.q: The quantile, from 0 to 1.
-$quantile.n: The number of attempts.
+$quantile.n:
+  description: The number of attempts.
+  minimum: 0
 $quantile.supported:
   False if there were too few attempts for a confidence interval. The three durations are then null.
 $quantile.value_ns:
@@ -945,8 +977,12 @@ $quantile.refused?:
   True if the quantile falls among attempts that were refused before their timeout. Added in 1.20.
 
 $attempts: A latency distribution that includes failed attempts.
-$attempts.n: The number of attempts.
-$attempts.granted: The number of successful attempts.
+$attempts.n:
+  description: The number of attempts.
+  minimum: 0
+$attempts.granted:
+  description: The number of successful attempts.
+  minimum: 0
 $attempts.not_granted:
   The number of failed attempts. Quantiles treat them as slower than every successful attempt.
 $attempts.mean_ns:
@@ -988,7 +1024,9 @@ $violation.certain: True if the overlap is longer than the clock error.
 $violation.first: The earlier hold.
 $violation.second: The later hold.
 $violation.clock_error_ns?:
-  The maximum error between the two clients' clocks. It is 0 if they ran on the same host.
+  description:
+    The maximum error between the two clients' clocks. It is 0 if they ran on the same host.
+  minimum: 0
 
 $message: A message in machine-readable form.
 $message.id: The ID of the message template, or null for free text.
