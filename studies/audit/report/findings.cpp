@@ -76,15 +76,15 @@ std::string id_list(std::span<const case_result* const> cases) {
   return joined(parts);
 }
 
-// Two causes can have the same finding. Each cause reads "RULE: DESCRIPTION".
+// Two causes can have the same finding.
 void tell_apart(std::vector<finding_group>& groups) {
   const auto own_finding = [](const finding_group& g) { return g.cases.front()->shown.finding; };
   for (finding_group& g : groups) {
     if (std::ranges::count(groups, own_finding(g), own_finding) < 2) continue;
     const std::string& cause = g.cases.front()->shown.cause;
-    const std::size_t colon = cause.find(": ");
-    if (colon == std::string::npos || cause.ends_with(g.finding)) continue;
-    g.finding += fmt::format(" ({})", cause.substr(colon + 2));
+    const std::string description = read_cause_description(cause);
+    if (description.empty() || cause.ends_with(g.finding)) continue;
+    g.finding += fmt::format(" ({})", description);
   }
 }
 

@@ -18,6 +18,8 @@ report::output output_of(const audit_result& r, bool verbose);
 
 // Reads an audit.json of any 1.x version. Throws usage_error, which names `file`.
 audit_result read_audit(std::string_view json_text, const std::string& file);
+// The record has each cause only as "RULE: DESCRIPTION". Empty for a cause of another form.
+std::string read_cause_description(const std::string& cause);
 
 // The value of audit_result::name. `label` and `file` are those of an external client.
 std::string lock_name(std::string_view kind, const std::string& label, const std::string& file);

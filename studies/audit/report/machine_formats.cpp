@@ -71,6 +71,11 @@ audit_result read_audit(std::string_view json_text, const std::string& file) {
   return r;
 }
 
+std::string read_cause_description(const std::string& cause) {
+  const std::size_t colon = cause.find(": ");
+  return colon == std::string::npos ? "" : cause.substr(colon + 2);
+}
+
 std::string audit_csv(const audit_result& r, const verdicts::verdict& v) {
   std::vector<report::record> records;
   records.reserve(r.cases.size());

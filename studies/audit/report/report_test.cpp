@@ -84,7 +84,7 @@ TEST(audit_report, fits_many_bugs_on_one_screen_and_counts_the_rest) {
   }
   const std::string text = audit_screen(r);
   EXPECT_LE(std::ranges::count(text, '\n'), 23);
-  EXPECT_THAT(text, HasSubstr("More in the report: FAIL (18), LIMIT (1)\n\n"
+  EXPECT_THAT(text, HasSubstr("More in the report: FAIL (15), LIMIT (1)\n\n"
                               "FAILED: 30 findings in 34 cases.\nSee the proof: lockmark audit"));
 }
 

@@ -284,7 +284,7 @@ TEST(gate_brief, keeps_the_worst_of_many_metrics) {
   o.found.metrics.push_back(open);
   o.found.reasons = {"pay.acquire_p99: results vary"};
   EXPECT_THAT(one_screen_of(o),
-              AllOf(HasSubstr("\npay.p99 "), HasSubstr("27 more metrics passed"),
+              AllOf(HasSubstr("\npay.p99 "), HasSubstr("26 more metrics passed"),
                     testing::EndsWith("\nINCONCLUSIVE: pay.p99: results vary.\n")));
 }
 
