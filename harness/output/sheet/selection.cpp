@@ -150,6 +150,7 @@ sheet selected(sheet s, medium shown) {
 }
 
 std::vector<sheet_section> full_sections(sheet s, medium shown) {
+  if (shown == medium::markdown) s.add_method(s.page_method);
   s.sections.emplace(s.sections.begin())->add_all(s.method, text_role::line);
   s = selected(std::move(s), shown);
   const bool is_first = s.starts_with_conclusion || (s.is_comment && shown == medium::markdown);

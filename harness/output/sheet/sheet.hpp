@@ -248,8 +248,9 @@ struct sheet {
   sheet_section conclusion{};
   bool starts_with_conclusion = false;
   verdicts::verdict verdict = verdicts::conclude({});
-  bool lists_findings = false;        // add_verdict() adds up to three findings that it lacks
-  std::vector<std::string> method{};  // with the provenance; HTML folds it, at the end
+  bool lists_findings = false;             // add_verdict() adds up to three findings that it lacks
+  std::vector<std::string> method{};       // with the provenance; HTML folds it, at the end
+  std::vector<std::string> page_method{};  // further lines of it, for Markdown and HTML
   std::vector<sheet_section> sections{};
   std::size_t summary_lines = 21;       // leaves room for the path of the report and the prompt
   std::size_t most_columns = no_limit;  // of a terminal that it uses

@@ -171,6 +171,7 @@ std::string section_html(const sheet_section& section) {
 }
 
 html_page page_of(sheet s) {
+  s.add_method(s.page_method);
   s.add_section(s.in == language::chinese ? "方法" : "Method", true)
       .add_all(s.method, text_role::line);
   s = selected(std::move(s), medium::html);

@@ -82,14 +82,16 @@ class kept_entries {
 };
 
 void drop_wide_columns(std::size_t width, language in, sheet_table& table) {
-  std::size_t unexplained = 0;
+  const std::size_t all = table.columns.size();
+  bool needs_note = false;
   while (natural_width(table) > width) {
     const std::optional<std::size_t> next = first_to_drop(table);
     if (!next) break;
-    if (table.columns[*next].covers.empty()) ++unexplained;
+    needs_note = needs_note || table.columns[*next].covers.empty();
     remove_column(*next, table);
   }
-  if (unexplained > 0) table.notes.push_back(sentence_of(msg<"short_columns">(unexplained), in));
+  if (needs_note)
+    table.notes.push_back(sentence_of(msg<"short_columns">(all - table.columns.size()), in));
 }
 
 // The plots get the width that the other columns leave.

@@ -50,15 +50,6 @@ std::string connection_modes(const std::vector<row>& rows, const std::string& sc
   return joined(parts);
 }
 
-// The other layouts have a column for the cluster mode, at least on a terminal.
-bool is_one_row_per_lock(const comparison& c) {
-  return c.shape == layout::overview || c.shape == layout::sweep;
-}
-
-std::string servers_line(const comparison& c, language in) {
-  return text_of(msg<"table_servers">(joined(distinct(c.rows, &row::topology))), in);
-}
-
 void add_method(const comparison& c, sheet& to) {
   for (const workload_text& w : c.workloads) {
     const std::string clauses = joined(texts_of(w.clauses, to.in), {}, comma(to.in));
@@ -80,7 +71,10 @@ void add_method(const comparison& c, sheet& to) {
                              : msg<"table_connections_in">(joined(names, {}, comma(to.in)), modes);
     to.method.push_back(text_of(line, to.in));
   }
-  if (is_one_row_per_lock(c)) to.method.push_back(servers_line(c, to.in));
+  // On a terminal, the other layouts have a column for the cluster mode.
+  const bool needs_servers = c.shape == layout::overview || c.shape == layout::sweep;
+  (needs_servers ? to.method : to.page_method)
+      .push_back(text_of(msg<"table_servers">(joined(distinct(c.rows, &row::topology))), to.in));
   const auto has_fewer_runs = [&c](const row& r) {
     const bool left_out = has_finding(r.reasons, finding_type::runs_left_out);
     return left_out || (!r.is_unmeasured() && r.runs.size() < c.repeats);
@@ -176,8 +170,6 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
   add_answer(c.rows, parts, medium::summary | (wide ? medium::html : medium::pages), to);
   to.conclusion.add_all(parts.conclusion, text_role::line,
                         {medium::text | (wide ? medium::markdown : medium::none)});
-  if (!is_one_row_per_lock(c))
-    to.add_section("", false, medium::pages).add({servers_line(c, to.in), text_role::line});
   add_html(c, parts, to);
   add_plain_tables(c, parts, wide, to);
   to.add_section("", false, wide ? medium::all : medium::full)
