@@ -157,17 +157,6 @@ void key_fairness::finish(fairness_totals& totals) {
   grants_ = 0;
 }
 
-std::vector<key_fairness::share> key_fairness::shares() const {
-  if (grants_ == 1 && competitors_ > 1) return {{first_client_, 1}};
-  std::vector<share> result;
-  if (state_) {
-    state_->clients.for_each([&](const client_entry& entry) {
-      result.push_back({entry.client, entry.grants});
-    });
-  }
-  return result;
-}
-
 void fairness_totals::add_uncontended(std::int64_t keys, std::int64_t grants_each) {
   if (grants_each == 0) return;
   grants_ += keys * grants_each;
@@ -197,20 +186,6 @@ double fairness_totals::working_set_size() const {
 }
 double fairness_totals::owner_change_share() const {
   return ratio(static_cast<double>(owner_changes_), successions_);
-}
-
-void fairness_totals::merge(const fairness_totals& other) {
-  grants_ += other.grants_;
-  successions_ += other.successions_;
-  owner_changes_ += other.owner_changes_;
-  windows_ += other.windows_;
-  window_grants_ += other.window_grants_;
-  jain_windows_ += other.jain_windows_;
-  winners_ += other.winners_;
-  jain_runs_ += other.jain_runs_;
-  longest_wait_ns_ = std::max(longest_wait_ns_, other.longest_wait_ns_);
-  reacquire_.merge(other.reacquire_);
-  bypass_.merge(other.bypass_);
 }
 
 client_outcomes::client_outcomes(std::size_t clients) : clients_(clients) {}

@@ -1,9 +1,9 @@
 // Fairness of one lock: which clients were granted it, in which order, and which were passed over.
 //
 // A `key_fairness` is fed the grants of one key in grant order; its findings go into a
-// `fairness_totals`, which many keys share and which adds up over threads and processes. Whole-run
-// Jain alone hides starvation (a lock that serves one client for a second and then the next looks
-// fair), hence the windows, the owner changes and the bypass counts.
+// `fairness_totals`, which many keys share. Whole-run Jain alone hides starvation (a lock that
+// serves one client for a second and then the next looks fair), hence the windows, the owner
+// changes and the bypass counts.
 //
 // It orders nothing, reads no clock and does not synchronise: one thread per totals object.
 #pragma once
@@ -55,8 +55,6 @@ class fairness_totals {
   // Adds keys that each had only one competitor and this many grants.
   void add_uncontended(std::int64_t keys, std::int64_t grants_each);
 
-  void merge(const fairness_totals& other);
-
  private:
   friend class key_fairness;
   void end_windows(std::int64_t n, std::int64_t length, double jain, std::int64_t winners);
@@ -104,13 +102,6 @@ class key_fairness {
 
   std::int64_t grants() const { return grants_; }
   std::int64_t competitors() const { return competitors_; }
-
-  // Grants per client, in no particular order; empty for a key with one competitor.
-  struct share {
-    std::uint32_t client;
-    std::int64_t grants;
-  };
-  std::vector<share> shares() const;
 
  private:
   struct contended;

@@ -88,7 +88,6 @@ TEST(fairness, of_a_trace_computed_by_hand) {
   key.grant(t, 0, 21, 35);
   key.grant(t, 1, 1, 45);
   EXPECT_EQ(key.grants(), 5);
-  EXPECT_EQ(key.shares().size(), 3u);
   key.finish(t);
   EXPECT_EQ(t.grants(), 5);
   // Overtaken: A 0, A 0, C 1 (by A's second), A 0, B 3 (A's second, C, A's third).
@@ -142,8 +141,7 @@ TEST(fairness, of_nothing_is_not_a_number) {
   EXPECT_TRUE(std::isnan(t.owner_change_share()));
 }
 
-// Two keys in one totals object, or in two that are merged, give the same; each weighs by its
-// grants.
+// Each key weighs by its grants.
 TEST(fairness, adds_up_over_keys) {
   const auto feed = [](fairness_totals& t, std::uint32_t clients, int grants) {
     key_fairness key(2);
@@ -152,19 +150,14 @@ TEST(fairness, adds_up_over_keys) {
     }
     key.finish(t);
   };
-  fairness_totals together, first, second;
-  feed(together, 1, 300);
-  feed(together, 2, 100);
-  feed(first, 1, 300);
-  feed(second, 2, 100);
-  first.merge(second);
-  for (const fairness_totals* t : {&together, &first}) {
-    EXPECT_EQ(t->grants(), 400);
-    EXPECT_NEAR(t->jain_run(), (300 * 0.5 + 100 * 1.0) / 400, 1e-12);
-    EXPECT_NEAR(t->jain_windowed(), (37 * 0.5 + 12 * 1.0) / 49, 1e-12);
-    EXPECT_NEAR(t->owner_change_share(), 99.0 / 398, 1e-12);
-  }
-  EXPECT_EQ(together.bypass(), first.bypass());
+  fairness_totals t;
+  feed(t, 1, 300);
+  feed(t, 2, 100);
+  EXPECT_EQ(t.grants(), 400);
+  EXPECT_NEAR(t.jain_run(), (300 * 0.5 + 100 * 1.0) / 400, 1e-12);
+  EXPECT_NEAR(t.jain_windowed(), (37 * 0.5 + 12 * 1.0) / 49, 1e-12);
+  EXPECT_NEAR(t.owner_change_share(), 99.0 / 398, 1e-12);
+  EXPECT_EQ(t.bypass().count(), 400);
 }
 
 // More clients than the table's initial size: none is lost or mixed up.
@@ -172,9 +165,10 @@ TEST(fairness, keeps_many_clients_apart) {
   fairness_totals t;
   key_fairness key(1'000);
   for (std::uint32_t i = 0; i < 3'000; ++i) key.grant(t, i % 1'000 * 4096, i, i);
-  EXPECT_EQ(key.shares().size(), 1'000u);
-  for (const key_fairness::share& s : key.shares()) EXPECT_EQ(s.grants, 3);
   key.finish(t);
+  EXPECT_EQ(t.reacquire_distance().count(), 2'000);
+  EXPECT_EQ(t.reacquire_distance().min_ns(), 1'000);
+  EXPECT_EQ(t.reacquire_distance().max_ns(), 1'000);
   EXPECT_DOUBLE_EQ(t.jain_run(), 1.0);
 }
 

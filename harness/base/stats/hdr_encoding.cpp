@@ -5,7 +5,6 @@
 
 #include <array>
 #include <bit>
-#include <cstring>
 
 #include "harness/base/base64.hpp"
 #include "harness/base/byte_reader.hpp"

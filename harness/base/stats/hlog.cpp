@@ -32,13 +32,6 @@ void append_comment(std::string& header, std::string_view text) {
   }
 }
 
-bool is_valid_tag(std::string_view tag) {
-  for (char c : tag) {
-    if (c == ',' || static_cast<unsigned char>(c) <= ' ' || c == 0x7f) return false;
-  }
-  return true;
-}
-
 // Takes the text up to the next comma off the front of `line`.
 std::string_view take_field(std::string_view& line) {
   const std::size_t end = std::min(line.find(','), line.size());
@@ -76,7 +69,7 @@ hlog_writer::hlog_writer(std::ostream& out, std::int64_t start_wall_ns,
 
 void hlog_writer::write(std::string_view tag, std::int64_t start_ns, std::int64_t length_ns,
                         const histogram& interval) {
-  if (!is_valid_tag(tag)) {
+  if (std::ranges::any_of(tag, [](unsigned char c) { return c == ',' || c <= ' ' || c == 0x7f; })) {
     throw std::invalid_argument(fmt::format(
         "invalid histogram tag '{}': commas, spaces and control characters are not allowed", tag));
   }
@@ -119,9 +112,7 @@ void hlog_reader::read_comment(std::string_view line) {
 
 bool hlog_reader::is_wanted(std::string_view line) const {
   if (only_.empty()) return true;
-  std::string_view tag;
-  if (line.starts_with("Tag=")) tag = take_field(line).substr(4);
-  return std::find(only_.begin(), only_.end(), tag) != only_.end();
+  return std::ranges::contains(only_, line.starts_with("Tag=") ? take_field(line).substr(4) : "");
 }
 
 hlog_interval hlog_reader::read_interval(std::string_view line) const {

@@ -1,6 +1,8 @@
 #include "harness/base/stats/littles_law.hpp"
 
+#include <algorithm>
 #include <cmath>
+#include <functional>
 
 namespace lockmark::stats {
 namespace {
@@ -9,9 +11,7 @@ constexpr std::size_t fewest_samples = 20;
 constexpr std::size_t batches = 20;
 
 double mean_of(std::span<const double> values) {
-  double sum = 0;
-  for (double value : values) sum += value;
-  return sum / static_cast<double>(values.size());
+  return std::ranges::fold_left(values, 0.0, std::plus{}) / static_cast<double>(values.size());
 }
 
 // Neighbouring samples see the same attempts; batch means are nearly independent.
