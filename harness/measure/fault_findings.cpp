@@ -12,14 +12,10 @@
 namespace lockmark::run {
 namespace {
 
-// Instances are dealt to participants in turn (run/worker.hpp), clients to instances in blocks.
+// Instances are dealt to participants in turn (load/worker.hpp), clients to instances in blocks.
 bool was_hit(const faults::infliction& i, std::uint32_t client, const config::job& job) {
   if (!i.participant) return false;
   return client / job.clients % job.participants == *i.participant;
-}
-
-bool is_lethal(const faults::infliction& i) {
-  return i.participant && i.kind.starts_with("kill");
 }
 
 // The most that the fault adds to a call if it does nothing else, and otherwise zero.
@@ -46,9 +42,9 @@ check::disruption disruption_of(const faults::infliction& i, const faults::fault
           .takes_ns = plan.what->takes_time() ? i.lasted.count() : 0,
           .keys_of_their_own = job.has_private_keys(),
           .latency_ns = 4 * (job.rtt + job.rtt_jitter).count(),
-          .is_lethal = is_lethal(i),
+          .is_lethal = i.participant && plan.what->on_client() == faults::client_effect::gone,
           .lasts_ns = is_mild(delay_of(plan, job), job) ? 0 : i.lasted.count(),
-          .retry_pause_ns = std::max(job.retry.least, job.retry.greatest).count(),
+          .retry_pause_ns = job.retry.longest_pause().count(),
           .has_hit = [&i, &job](std::uint32_t client) { return was_hit(i, client, job); }};
 }
 
@@ -56,19 +52,17 @@ check::disruption disruption_of(const faults::infliction& i, const faults::fault
 bool is_of_the_hold_that_was_hit(const faults::infliction& i, const findings& found,
                                  const config::job& job, const check::overlap& o) {
   if (!was_hit(i, o.first_client, job)) return false;
-  return std::none_of(
-      found.grant_stamps.begin(), found.grant_stamps.end(), [&](const check::grant_stamp& g) {
-        return g.client == o.first_client && g.at_ns > to_ns(i.began) && g.at_ns <= o.at_ns;
-      });
+  return std::ranges::none_of(found.grant_stamps, [&](const check::grant_stamp& g) {
+    return g.client == o.first_client && g.at_ns > to_ns(i.began) && g.at_ns <= o.at_ns;
+  });
 }
 
 std::uint64_t among_others(const faults::infliction& i, const findings& found,
                            const config::job& job, std::int64_t from_ns, std::int64_t to_ns) {
-  return static_cast<std::uint64_t>(
-      std::count_if(found.overlaps.begin(), found.overlaps.end(), [&](const check::overlap& o) {
-        return o.at_ns >= from_ns && o.at_ns < to_ns &&
-               !is_of_the_hold_that_was_hit(i, found, job, o);
-      }));
+  const auto counts = [&](const check::overlap& o) {
+    return o.at_ns >= from_ns && o.at_ns < to_ns && !is_of_the_hold_that_was_hit(i, found, job, o);
+  };
+  return static_cast<std::uint64_t>(std::ranges::count_if(found.overlaps, counts));
 }
 
 std::vector<std::int64_t> stamps_of(const std::vector<check::overlap>& overlaps) {
@@ -132,8 +126,8 @@ std::int64_t answerable_until(const std::vector<faults::infliction>& all, std::s
 // dead holder's keys are due whenever that happens. A holder that survives may keep its keys, so
 // only a takeover before `until_ns` is this fault's effect. If it gets a key back itself, that key
 // counts in `keys` but there is no recovery.
-void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
-                   std::int64_t until_ns, fault_finding& f) {
+void find_takeover(const faults::infliction& i, bool is_lethal, const findings& found,
+                   const config::job& job, std::int64_t until_ns, fault_finding& f) {
   const std::int64_t at_ns = to_ns(i.began);
   const auto& grants = found.grant_stamps;
   const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
@@ -142,12 +136,12 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
   for (const check::grant_stamp& held : holds_at(at_ns, found)) {
     if (i.participant && !was_hit(i, held.client, job)) continue;
     const auto next = std::ranges::find(later, grants.end(), held.key, &check::grant_stamp::key);
-    if (next != grants.end() && (is_lethal(i) || next->at_ns < until_ns)) {
+    if (next != grants.end() && (is_lethal || next->at_ns < until_ns)) {
       f.keys.insert(held.key);
       last_ns = std::max(last_ns, next->at_ns);
       was_regained |= next->client == held.client || was_hit(i, next->client, job);
-    } else if (is_lethal(i) &&
-               std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0) {
+    } else if (is_lethal &&
+               std::ranges::contains(found.unserved, held.key, &check::unserved_key::key)) {
       f.keys.insert(held.key);
       f.keys_never.insert(held.key);
     }
@@ -200,15 +194,20 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
   for (std::size_t n = 0; n < inflicted.size(); ++n) {
     if (!is_observed(disruptions[n], after[n], found.coverage)) break;
     const faults::infliction& i = inflicted[n];
+    const faults::fault_plan& plan = plans.at(i.plan);
     const std::int64_t until_ns = n + 1 < disruptions.size() ? disruptions[n + 1].at_ns : end_ns;
     fault_finding f;
     f.kind = i.kind;
     f.text = i.text;
     f.at_s = static_cast<double>(disruptions[n].at_ns - start_ns) / 1e9;
     f.for_s = std::chrono::duration<double>(i.lasted).count();
-    if (hits_participants(plans.at(i.plan))) f.participant = i.participant;
-    f.delay_ns = delay_of(plans.at(i.plan), job).count();
-    f.is_harmless = is_harmless(plans.at(i.plan), job);
+    if (hits_participants(plan)) f.participant = i.participant;
+    f.delay_ns = delay_of(plan, job).count();
+    f.is_harmless = is_harmless(plan, job);
+    const faults::client_effect effect = plan.what->on_client();
+    f.disables_client =
+        effect != faults::client_effect::none && effect != faults::client_effect::gone;
+    if (const auto* target = faults::find_target_word(plan.who)) f.target = target->word;
     if (!job.is_standby()) {
       f.recovery_ns = after[n].recovery_ns;
       f.keys = after[n].keys;
@@ -217,14 +216,15 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
       f.unasked_keys = after[n].unasked_keys;
       f.doubted_keys = after[n].doubted_keys;
     } else {
-      find_takeover(i, found, job, answerable_until(inflicted, n, plans.at(i.plan), end_ns), f);
+      find_takeover(i, disruptions[n].is_lethal, found, job,
+                    answerable_until(inflicted, n, plan, end_ns), f);
       f.blocked_ns = f.recovery_ns.value_or(0);
     }
     f.violations = after[n].violations;
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
     std::optional<duration> held_for;
     if (held[n]) held_for = duration{disruptions[n].at_ns - held[n]->at_ns};
-    f.predicted = predict_as_declared(plans.at(i.plan), lock, job, held_for, server);
+    f.predicted = predict_as_declared(plan, lock, job, held_for, server);
     if (f.predicted && f.unasked_keys.empty()) {
       widen(*f.predicted, duration{after[n].asked_ns});
       const auto took = f.recovery_ns ? std::optional{duration{*f.recovery_ns}} : std::nullopt;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/job/faults/schedule.hpp"
@@ -34,6 +35,8 @@ struct fault_finding {
   std::optional<std::uint32_t> participant{};  // if the fault hit nothing else
   std::int64_t delay_ns = 0;                   // if all it did was to delay a call by this much
   bool is_harmless = false;
+  bool disables_client = false;  // it survives, but cannot use its lock meanwhile
+  std::string_view target{};     // as in faults::target_word; empty if it has none
 };
 
 // Such a delay leaves no call in doubt and takes no lock from its holder.

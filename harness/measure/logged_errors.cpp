@@ -25,10 +25,6 @@ constexpr std::array<std::string_view, 3> harmless_levels{"INFO", "DEBUG", "TRAC
 constexpr std::array<std::string_view, 6> error_words{"error", "exception", "fail",
                                                       "warn",  "panic",     "timed out"};
 
-bool occurs_in(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
 std::string_view without_source(std::string_view line) {
   const auto end = line.find("] ");
   return line.starts_with('[') && end != std::string_view::npos ? line.substr(end + 2) : line;
@@ -53,10 +49,10 @@ std::string_view error_in(std::string_view line) {
     const auto dash = line.substr(0, longest_header).find(" - ");
     return trimmed(dash == std::string_view::npos ? line : line.substr(dash), " \t\r:]-");
   }
-  const auto is_in_header = [&](std::string_view level) { return occurs_in(header, level); };
+  const auto is_in_header = [&](std::string_view level) { return header.contains(level); };
   if (std::ranges::any_of(harmless_levels, is_in_header)) return {};
   const std::string lower = lower_case(line);
-  const auto is_in_line = [&](std::string_view word) { return occurs_in(lower, word); };
+  const auto is_in_line = [&](std::string_view word) { return lower.contains(word); };
   return std::ranges::any_of(error_words, is_in_line) ? trimmed(line) : std::string_view{};
 }
 
@@ -74,7 +70,7 @@ bool repeats(std::string_view message, std::string_view earlier) {
   constexpr std::size_t compared = 40;
   if (earlier.ends_with("...")) earlier.remove_suffix(3);
   return !earlier.empty() &&
-         occurs_in(message, earlier.substr(earlier.size() - std::min(compared, earlier.size())));
+         message.contains(earlier.substr(earlier.size() - std::min(compared, earlier.size())));
 }
 
 }  // namespace

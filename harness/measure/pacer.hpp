@@ -25,8 +25,6 @@ class pacer {
   pacer() = default;
   pacer(const pacer&) = delete;
   pacer& operator=(const pacer&) = delete;
-  pacer(pacer&&) = delete;
-  pacer& operator=(pacer&&) = delete;
   virtual ~pacer() = default;
 
   // The rate during the warm-up, in attempts per second.

@@ -18,7 +18,6 @@
 #include "harness/base/stats/histogram.hpp"
 #include "harness/measure/error_counts.hpp"
 #include "harness/measure/node_totals.hpp"
-#include "harness/measure/node_visits.hpp"
 #include "harness/measure/tally.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
 #include "harness/measure/write_totals.hpp"
@@ -177,7 +176,6 @@ struct interval {
   const failed_series& failed(series s) const {
     return s == series::response ? failed_response : failed_service;
   }
-  // Of all attempts that ended in it. A dropped attempt counts as a response without a grant.
   // For a job that writes, these cover the whole operation.
   std::uint64_t successful() const {
     return counts[counter::granted] -
@@ -203,6 +201,7 @@ struct interval {
                            responses.censored + failed_writes, &failed_times}
         .at_quantile(q);
   }
+  // Of all attempts that ended in it. A dropped attempt counts as a response without a grant.
   stats::attempts all_attempts(series s) const {
     const std::uint64_t dropped = s == series::response ? counts[counter::dropped] : 0;
     // An attempt that never left the backlog has no service time.
@@ -242,11 +241,8 @@ class recorder {
   void record(series s, std::int64_t ns, std::int64_t times = 1) {
     (*current_)[s].record(ns, times);
   }
-  void froze(const freeze& f) { current_->freezes.push_back(f); }
   void count(counter c, std::uint64_t n = 1) { current_->counts[c] += n; }
   void count_scheduled() { ++current_->scheduled; }
-  void sent(const traffic& meanwhile) { current_->sent += meanwhile; }
-  void set_unchecked(unchecked_attempts totals) { current_->unchecked = std::move(totals); }
   interval& current() { return *current_; }
   error_counts& errors() { return current_->errors; }
   void driver_error(std::string_view text) {
@@ -258,16 +254,8 @@ class recorder {
   // Writer: ends the current interval at `now_ns`.
   void swap(std::int64_t now_ns) {
     current_->end_ns = now_ns;
-    std::unique_ptr<interval> fresh;
-    {
-      const std::lock_guard guard(mutex_);
-      full_.push_back(std::move(current_));
-      if (!spare_.empty()) {
-        fresh = std::move(spare_.back());
-        spare_.pop_back();
-      }
-    }
-    current_ = fresh ? std::move(fresh) : std::make_unique<interval>();
+    deliver(std::move(current_));
+    current_ = blank();
     current_->start_ns = now_ns;
   }
 
@@ -277,7 +265,7 @@ class recorder {
     return full_.size();
   }
 
-  // For an interval that another process has recorded, instead of a writer here.
+  // Hands an interval to the reader, also one that another process has recorded.
   void deliver(std::unique_ptr<interval> whole) {
     const std::lock_guard guard(mutex_);
     full_.push_back(std::move(whole));
@@ -285,11 +273,12 @@ class recorder {
 
   // An empty interval to fill.
   std::unique_ptr<interval> blank() {
-    const std::lock_guard guard(mutex_);
-    if (spare_.empty()) return std::make_unique<interval>();
-    std::unique_ptr<interval> used = std::move(spare_.back());
-    spare_.pop_back();
-    return used;
+    if (const std::lock_guard guard(mutex_); !spare_.empty()) {
+      std::unique_ptr<interval> used = std::move(spare_.back());
+      spare_.pop_back();
+      return used;
+    }
+    return std::make_unique<interval>();
   }
 
   // Reader: the intervals that have ended, oldest first.

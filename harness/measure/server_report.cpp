@@ -4,15 +4,11 @@
 #include <span>
 
 #include "harness/base/invariant.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 
 namespace lockmark::run {
 namespace {
-
-std::uint64_t reported(const server_counters& all, const std::string& name) {
-  const auto found = all.find(name);
-  return found == all.end() ? 0 : found->second;
-}
 
 // Removes one of the names and its slash from the start of `id`.
 template <class Enum>
@@ -32,9 +28,9 @@ server_work work_in(const server_counters& all, const std::string& id) {
                    effect,
                    std::string(rest.substr(0, at)),
                    std::string(rest.substr(at + 1)),
-                   reported(all, "report.events." + id),
-                   reported(all, "report.us." + id),
-                   reported(all, "report.last.us." + id)};
+                   found_in(all, "report.events." + id),
+                   found_in(all, "report.us." + id),
+                   found_in(all, "report.last.us." + id)};
   if (work.total_us == 0) work.total_us = work.events * work.each_us;
   if (work.events > 0) work.each_us = work.total_us / work.events;
   return work;
@@ -57,14 +53,14 @@ server_report take_report(server_counters& from) {
       found.free_bytes = count;
     }
   }
-  found.bytes = reported(from, "report.bytes");
-  found.cpu_error_s = static_cast<double>(reported(from, "report.last.cpu_error_us")) / 1e6;
-  found.nodes = reported(from, "report.last.nodes");
-  found.received_bytes = reported(from, received_bytes);
-  found.received_commands = reported(from, received_commands);
-  found.maintenance_requests = reported(from, maintenance_requests);
-  found.statistics_requests = reported(from, statistics_requests);
-  found.is_trimmed = reported(from, "report.last.trimmed") > 0;
+  found.bytes = found_in(from, "report.bytes");
+  found.cpu_error_s = static_cast<double>(found_in(from, "report.last.cpu_error_us")) / 1e6;
+  found.nodes = found_in(from, "report.last.nodes");
+  found.received_bytes = found_in(from, received_bytes);
+  found.received_commands = found_in(from, received_commands);
+  found.maintenance_requests = found_in(from, maintenance_requests);
+  found.statistics_requests = found_in(from, statistics_requests);
+  found.is_trimmed = found_in(from, "report.last.trimmed") > 0;
   std::erase_if(found.work, [](const server_work& w) { return w.total_us == 0; });
   std::erase_if(from, [](const auto& entry) { return entry.first.starts_with(report_prefix); });
   return found;

@@ -80,11 +80,15 @@ class tally {
     return *this;
   }
 
-  // Attempts that ended without the lock, whatever the reason.
+  // These two count the calls that reached no server, or ended in doubt.
   std::uint64_t failed_attempts() const {
     return (*this)[counter::unavailable] + (*this)[counter::doubt_deadline] +
            (*this)[counter::doubt_lost];
   }
+  std::uint64_t failed_releases() const {
+    return (*this)[counter::release_doubt] + (*this)[counter::release_unavailable];
+  }
+  // Attempts that ended without the lock, whatever the reason.
   std::uint64_t not_granted() const { return attempts() - (*this)[counter::granted]; }
 
   // Attempts whose outcome came from the lock itself.

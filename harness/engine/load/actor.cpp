@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/engine/load/least_wait.hpp"
-
 namespace lockmark::run {
 namespace {
 

@@ -26,6 +26,10 @@ struct late_grant;
 
 namespace lockmark::run {
 
+// A shorter wait timeout asks for one try without waiting. Its failures are refusals, and its
+// grants are not late.
+inline constexpr std::chrono::milliseconds least_real_wait{1};
+
 // State shared by all actors of one worker. Everything must outlive the actors.
 struct stage {
   loop& where;

@@ -3,7 +3,6 @@
 
 #include "harness/api/external_session.hpp"
 #include "harness/engine/load/actor.hpp"
-#include "harness/engine/load/least_wait.hpp"
 
 namespace lockmark::run {
 

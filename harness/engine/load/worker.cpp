@@ -55,15 +55,6 @@ cycle_session* cycles_of(session& s, const config::job& job) {
   return external->cycles();
 }
 
-std::size_t overdue_clients_of(const std::vector<std::unique_ptr<session>>& sessions) {
-  std::size_t sum = 0;
-  for (const auto& s : sessions) {
-    const auto* const external = dynamic_cast<const external_session*>(s.get());
-    if (external != nullptr) sum += external->overdue_clients();
-  }
-  return sum;
-}
-
 // A library may block its whole process for one call.
 duration patience_for_reports(const worker_setup& c) {
   return c.job.longest_wait() + c.job.command_timeout + c.stuck_after;
@@ -206,7 +197,7 @@ task<void> worker::carry_load() {
   } else {
     listen_for_late_grants(&clients);
     for (const auto& s : slots_) clients.spawn(keep_busy(*s));
-    if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
+    if (setup_.job.arrives_by_rate()) clients.spawn(dispatch());
   }
   co_await clients.join();
   co_await count_hung_clients();
@@ -222,7 +213,10 @@ task<void> worker::carry_load() {
 task<void> worker::count_hung_clients() {
   while (!failure_ && expects_late_replies()) co_await loop_.sleep_for(publish_every);
   if (failure_ || has_harmful_faults(setup_.job)) co_return;
-  recorder_.errors().hung_clients += overdue_clients_of(sessions_);
+  for (const auto& s : sessions_) {
+    const auto* const external = dynamic_cast<const external_session*>(s.get());
+    if (external != nullptr) recorder_.errors().hung_clients += external->overdue_clients();
+  }
 }
 
 bool worker::expects_late_replies() const {
@@ -350,8 +344,7 @@ task<void> worker::open_session(std::size_t n) {
     if (setup_.resource != nullptr)
       co_await call_resource(open_rows(n, who, turns * setup_.login_within));
     const time_point by = loop_.now() + turns * setup_.login_within;
-    auto& behind = const_cast<driver&>(setup_.behind);
-    sessions_[n] = co_await behind.open(loop_, std::move(who), by);
+    sessions_[n] = co_await setup_.behind.open(loop_, std::move(who), by);
     gauges::add(gauges_.connected, clients - told);
     co_await start_external_client(n);
   } catch (...) {
@@ -448,14 +441,6 @@ task<void> worker::keep_busy(client_slot& s) {
   s.is_running = false;
 }
 
-task<void> worker::call_clients() {
-  try {
-    co_await dispatch();
-  } catch (...) {
-    fail(std::current_exception());
-  }
-}
-
 // Each client starts its next attempt when the last one has ended and its think time is over.
 task<void> worker::closed_loop(client_slot& s) {
   const bool thinks = !setup_.job.think.always_zero();
@@ -497,16 +482,20 @@ task<time_point> worker::wait_for_stage(client_slot& s, time_point ready) {
 }
 
 task<void> worker::dispatch() {
-  for (const auto& s : slots_) idle_.push_back(s.get());
-  std::ranges::sort(idle_, {}, &client_slot::rank);
-  pace::arrivals plan(setup_.job, mine_, setup_.window.is_paced());
-  co_await play(plan, start_);
-  if (!plan.can_resume()) co_return;
-  while (!stopping_ && setup_.window.end_ns.load() == window::never) {
-    co_await loop_.sleep_for(speed_check_every);
+  try {
+    for (const auto& s : slots_) idle_.push_back(s.get());
+    std::ranges::sort(idle_, {}, &client_slot::rank);
+    pace::arrivals plan(setup_.job, mine_, setup_.window.is_paced());
+    co_await play(plan, start_);
+    if (!plan.can_resume()) co_return;
+    while (!stopping_ && setup_.window.end_ns.load() == window::never) {
+      co_await loop_.sleep_for(speed_check_every);
+    }
+    plan.resume();
+    co_await play(plan, from_ns(setup_.window.end_ns.load()));
+  } catch (...) {
+    fail(std::current_exception());
   }
-  plan.resume();
-  co_await play(plan, from_ns(setup_.window.end_ns.load()));
 }
 
 // Calls a client for every arrival of the schedule, at its intended time and never earlier.
@@ -606,7 +595,8 @@ task<void> worker::heartbeat() {
     co_await loop_.sleep_until(intended);
     const time_point now = loop_.now();
     const duration late = now - intended;
-    if (late >= least_freeze) recorder_.froze({to_ns(intended), late.count(), mine_.worker});
+    if (late >= least_freeze)
+      recorder_.current().freezes.push_back({to_ns(intended), late.count(), mine_.worker});
     beat.strike(now, [this](time_point at, duration by, std::int64_t beats) {
       if (!setup_.window.contains(to_ns(at))) return;
       recorder_.record(series::loop_lag, by.count(), beats);
@@ -638,13 +628,11 @@ task<void> worker::tick() {
 }
 
 void worker::end_interval(time_point now) {
-  const traffic so_far = traffic_so_far();
-  traffic meanwhile = so_far;
-  meanwhile -= sent_until_now_;
-  sent_until_now_ = so_far;
-  recorder_.sent(meanwhile);
+  traffic meanwhile = traffic_so_far();
+  meanwhile -= std::exchange(sent_until_now_, meanwhile);
+  recorder_.current().sent += meanwhile;
   recorder_.count(counter::renewals_late, meanwhile.late_renewals);
-  recorder_.set_unchecked(log_.report());
+  recorder_.current().unchecked = log_.report();
   record_visits(now);
   recorder_.swap(to_ns(now));
 }

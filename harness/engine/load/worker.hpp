@@ -112,7 +112,6 @@ class worker {
   task<void> close_sessions();
   task<void> close_session(session& s, std::uint64_t clients);
   task<void> keep_busy(client_slot& s);
-  task<void> call_clients();
   task<void> closed_loop(client_slot& s);
   task<time_point> wait_for_stage(client_slot& s, time_point ready);
   task<void> dispatch();

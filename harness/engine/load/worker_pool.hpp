@@ -1,4 +1,4 @@
-// The workers of a run: in threads of this process (thread_worker_pool.hpp), each in a process of
+// The workers of a run: in threads of this process (thread_worker_pool.cpp), each in a process of
 // its own (participants/process_worker_pool.hpp), or on other machines (harness/engine/agents).
 //
 // All calls come from the run controller's thread, in the order start, all_ready until true, go,
@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -112,6 +113,13 @@ class worker_pool {
   // Adds what happened to the members, once the load has ended and its window is known.
   virtual void tell(result&) const {}
 };
+
+// Workers in this process, each with its own thread and loop. `c` must outlive the pool.
+// REQUIRES at destruction: join() has returned true, or start() was never called.
+std::unique_ptr<worker_pool> make_thread_pool(const real_clock& clock, const worker_setup& c,
+                                              std::uint32_t workers);
+// The same with one worker on the caller's loop, for simulated time.
+std::unique_ptr<worker_pool> make_pool_on_loop(loop& l, const worker_setup& c);
 
 // A pool whose members are no threads of this process: it has the window that they measure.
 class separate_pool : public worker_pool {

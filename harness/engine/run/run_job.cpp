@@ -7,7 +7,7 @@
 
 #include "harness/analysis/diagnosis/freezes.hpp"
 #include "harness/base/messages/catalog_validity.hpp"
-#include "harness/engine/load/thread_worker_pool.hpp"
+#include "harness/engine/load/worker_pool.hpp"
 #include "harness/engine/run/controller.hpp"
 #include "harness/engine/run/guarding.hpp"
 #include "harness/job/operations.hpp"
@@ -58,7 +58,7 @@ history_checker::shape shape_of(const checked& what) {
   // Longer than a refusal takes to arrive.
   const duration prompt = std::chrono::milliseconds{20} + 2 * (what.job.rtt + what.job.rtt_jitter);
   shape.least_deadlock_ns = std::min(prompt, what.job.shortest_wait() / 2).count();
-  shape.retry_pause_ns = std::max(what.job.retry.least, what.job.retry.greatest).count();
+  shape.retry_pause_ns = what.job.retry.longest_pause().count();
   shape.lease_ns = what.job.lease.count();
   shape.expiry_ns = what.job.shortest_expiry().count();
   shape.guards_rows = what.job.writes() && what.lock.rows == row_place::second_target;
@@ -109,9 +109,9 @@ result run_job(const setup& s, const real_clock& clock) {
   result r = blank_result(s);
   r.host = describe_host();
   loop l{clock};
-  std::optional<thread_worker_pool> own;
-  if (s.participants == nullptr) own.emplace(clock, roles, workers_for(s.job));
-  worker_pool& workers = own ? static_cast<worker_pool&>(*own) : *s.participants;
+  std::unique_ptr<worker_pool> own;
+  if (s.participants == nullptr) own = make_thread_pool(clock, roles, workers_for(s.job));
+  worker_pool& workers = own ? *own : *s.participants;
   window& measured = own ? own_window : s.participants->measured();
   r.workers = static_cast<std::uint32_t>(workers.members().size());
   const duration least_window = std::min(s.job.stop_duration, s.job.stop_at_most);
@@ -157,8 +157,8 @@ result run_job_simulated(const setup& s, simulated_clock& clock) {
   const worker_setup roles = worker_setup_for(s, *what, measured, guard.get());
   result r = blank_result(s);
   loop l{clock};
-  thread_worker_pool workers(l, roles);
-  run_controller controller(s, l, workers, measured, s.on_stuck, s.blocks);
+  const auto workers = make_pool_on_loop(l, roles);
+  run_controller controller(s, l, *workers, measured, s.on_stuck, s.blocks);
   run_to_end(l, controller.conduct(r));
   r.harness_cpu = r.busiest_worker = 0;
   r.self.steal = 0;

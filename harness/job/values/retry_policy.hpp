@@ -34,6 +34,8 @@ struct retry_policy {
   duration least{};     // fixed: the pause; jittered: the minimum; exponential: the first
   duration greatest{};  // jittered, exponential: the maximum; otherwise zero
 
+  duration longest_pause() const { return std::max(least, greatest); }
+
   // The pause before the next try of an attempt whose last `failures` tries (1, 2, ...) failed;
   // nothing if the policy gives up. Stateless: the caller counts from 1 in each attempt.
   template <generator G>

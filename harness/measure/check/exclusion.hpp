@@ -21,7 +21,6 @@
 
 #include "harness/measure/check/clock_errors.hpp"
 #include "harness/measure/check/history.hpp"
-#include "harness/measure/check/hold.hpp"
 #include "harness/measure/check/hold_log.hpp"
 #include "harness/measure/check/key_map.hpp"
 

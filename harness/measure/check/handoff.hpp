@@ -7,7 +7,6 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"

@@ -8,8 +8,8 @@
 //   client  runs while it waits for a key that no other client uses or wants
 //
 // An unfair lock therefore runs no stopwatch. A client that loses every race is found by counting
-// its failures and the turns that it missed. This class only records: result/unserved_findings.hpp
-// judges.
+// its failures and the turns that it missed. This class only records, and
+// diagnosis/unserved_findings.hpp judges.
 #pragma once
 
 #include <array>

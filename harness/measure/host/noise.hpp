@@ -3,10 +3,10 @@
 // Noise only adds time, so the value on a quiet host lies between the measured value and a best
 // one. Marks, reservations, limits, tables, the gate and capacity all use that range.
 //
-// * Stalls delay some attempts. If a share e of them was delayed by more than d, the true quantile
-// q
-//   is at least the measured quantile q - e, less d. This holds for every d, so the highest result
-//   counts. A few long stalls therefore widen the range of p99 and leave the median alone.
+// * Stalls delay some attempts. If a share e of them was delayed by more than d, the true
+//   quantile q is at least the measured quantile q - e, less d. This holds for every d, so the
+//   highest result counts. A few long stalls therefore widen the range of p99 and leave the median
+//   alone.
 // * A shortage of CPU time slows down every call. It does not stretch the job's own hold and think
 //   times, and no call can become faster than the fastest one that was seen.
 //

@@ -31,6 +31,7 @@ struct split {
   double& operator[](part p) { return ns[static_cast<std::size_t>(p)]; }
   double operator[](part p) const { return ns[static_cast<std::size_t>(p)]; }
   double total_ns() const { return ns[0] + ns[1] + ns[2] + ns[3]; }
+  double in_calls_ns() const { return (*this)[part::free] + (*this)[part::releasing]; }
   double share(part p) const { return total_ns() > 0 ? (*this)[p] / total_ns() : 0; }
 
   void add(const split& other, double times = 1) {

@@ -1,6 +1,5 @@
 #include "harness/measure/waits/wait_graph.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "harness/api/outcome.hpp"
