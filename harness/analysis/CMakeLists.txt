@@ -8,7 +8,7 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
   SOURCES bottleneck.cpp late_grants.cpp diagnosis/client_queue.cpp diagnosis/deadlocks.cpp
     diagnosis/error_verdict.cpp diagnosis/excuses.cpp diagnosis/failure_causes.cpp
     diagnosis/freezes.cpp diagnosis/interval_judge.cpp diagnosis/load_causes.cpp
-    diagnosis/loss_causes.cpp diagnosis/nodes.cpp diagnosis/outages.cpp diagnosis/progress_rules.cpp
+    diagnosis/nodes.cpp diagnosis/outages.cpp diagnosis/progress_rules.cpp
     diagnosis/recoveries.cpp diagnosis/server_causes.cpp diagnosis/shortfalls.cpp
     diagnosis/standby.cpp diagnosis/time_account.cpp diagnosis/unserved_findings.cpp
     diagnosis/wait_analysis.cpp diagnosis/writes.cpp saving/attempt_sections.cpp

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/load_causes.hpp"
 #include "harness/analysis/diagnosis/server_causes.hpp"
 #include "harness/analysis/diagnosis/writes.hpp"
@@ -38,7 +37,7 @@ std::optional<cause> cause_of_tail(const result& r, const wait_analysis& analysi
   }
   if (slowest.share(part::queued) >= most_share)
     return std::nullopt;  // a consequence of other waits
-  if (slowest[part::held] >= slowest[part::free] + slowest[part::releasing]) return behind_holders;
+  if (slowest[part::held] >= slowest.in_calls_ns()) return behind_holders;
   std::optional<cause> stalled = analysis.stalled_calls();
   if (stalled && is_most(stalled->ns, slowest[part::free])) return stalled;
   return analysis.late_wake_up();
@@ -66,10 +65,10 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
     found.advice = msg<"bottleneck_clients_queued">(arg::share(r.self.queued_share));
   // A limit of lockmark's own choice goes first.
   if (found.second && found.second->kind == cause_kind::clients && r.job.sizes_clients &&
-      !begins_with_interruption(r.account))
+      !r.account.begins_with_interruption())
     std::swap<cause>(found, *found.second);
   const std::optional<cause> tail =
-      begins_with_stop(r.account) ? std::nullopt : cause_of_tail(r, waits);
+      r.account.begins_with_stop() ? std::nullopt : cause_of_tail(r, waits);
   const auto covers_tail = [&tail](const cause& c) {
     const bool is_alike =
         c.kind == cause_kind::server ? tail->kind == cause_kind::unknown : c.kind == tail->kind;

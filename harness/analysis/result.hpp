@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,8 +10,6 @@
 #include <vector>
 
 #include "harness/analysis/bottleneck.hpp"
-#include "harness/analysis/probe_finding.hpp"
-#include "harness/analysis/progress_verdict.hpp"
 #include "harness/api/driver.hpp"
 #include "harness/base/client_code.hpp"
 #include "harness/base/session_override.hpp"
@@ -33,13 +32,8 @@ enum class ending : std::uint8_t { complete, interrupted, server_lost, failed };
 
 // The name in run.json.
 constexpr std::string_view name_of(ending e) {
-  switch (e) {
-    case ending::complete: return "complete";
-    case ending::interrupted: return "interrupted";
-    case ending::server_lost: return "server_lost";
-    case ending::failed: return "failed";
-  }
-  return "?";
+  constexpr std::array names{"complete", "interrupted", "server_lost", "failed"};
+  return names.at(static_cast<std::size_t>(e));
 }
 
 // One interval of the window.
@@ -133,6 +127,80 @@ struct cluster_report {
   std::string unproven;    // why a split target could not be ruled out; empty if it could
   std::vector<cluster_event> events;
   std::optional<message> cause;  // of the violations, if the cluster may explain them
+};
+
+enum class probe_state : std::uint8_t { inconclusive, off, passed, granted_twice, never_freed };
+
+// The name in run.json.
+constexpr std::string_view name_of(probe_state s) {
+  constexpr std::array names{"inconclusive", "off", "passed", "granted_twice", "never_freed"};
+  return names.at(static_cast<std::size_t>(s));
+}
+
+// A call that takes this long without any other load is slow.
+inline constexpr duration slow_call = std::chrono::milliseconds{5};
+
+// What the lock probe found before the load.
+struct probe_finding {
+  probe_state state = probe_state::inconclusive;
+  std::string text{};  // a clause about what was observed
+  // The fastest calls on a free key, without other load.
+  std::optional<duration> lone_acquire{};
+  std::optional<duration> lone_release{};
+
+  bool has_failed() const {
+    return state == probe_state::granted_twice || state == probe_state::never_freed;
+  }
+};
+
+// In order of severity.
+enum class progress_state : std::uint8_t {
+  ok,
+  unconfirmed,  // a key may be blocked, and the probe could not decide
+  expected,     // a key is blocked, which is the lock's documented behavior
+  stuck,
+};
+
+constexpr std::string_view name_of(progress_state s) {
+  constexpr std::array names{"ok", "unconfirmed", "expected", "stuck"};
+  return names.at(static_cast<std::size_t>(s));
+}
+
+struct key_progress {
+  std::uint32_t key = 0;
+  progress_state state = progress_state::ok;
+  std::int64_t blocked_ns = 0;
+  std::int64_t allowed_ns = 0;  // explained by a lease, a session or a sweeper
+  message summary{};
+};
+
+enum class unserved_kind : std::uint8_t { leak, blocked_key, starvation, outage };
+
+struct unserved_finding {
+  unserved_kind what = unserved_kind::outage;
+  std::optional<std::uint32_t> key;
+  std::optional<std::uint32_t> client;
+  std::int64_t from_ns = 0;
+  std::int64_t until_ns = 0;
+  message summary{};
+  std::string server{};  // that its clients were connected to; may be empty
+};
+
+// Whether the lock served its clients during a run, and could still be acquired at the end.
+struct progress_verdict {
+  std::uint64_t suspects = 0;  // keys
+  std::uint64_t probed = 0;
+  std::vector<key_progress> keys;  // a limited number of findings, the most severe first
+  std::vector<check::unserved_interval> probes;  // what the final probe saw of each key
+
+  std::vector<unserved_finding> unserved;  // a limited number, with leaks first
+  std::int64_t longest_outage_ns = 0;      // in the window, and not excused
+  std::int64_t stopped_ns = 0;             // the length of an outage at the end of the window
+  std::int64_t expiry_ns = 0;              // how long an abandoned key may stay locked
+
+  bool leaks() const { return !unserved.empty() && unserved[0].what == unserved_kind::leak; }
+  progress_state state() const { return keys.empty() ? progress_state::ok : keys.front().state; }
+  bool stuck() const { return state() == progress_state::stuck; }
 };
 
 // The rows of a job that writes.
@@ -232,6 +300,7 @@ struct result {
   }
 
   double window_s() const { return static_cast<double>(window_ns) / 1e9; }
+  std::int64_t window_end_ns() const { return window_start_ns + window_ns; }
   double tps() const { return window_ns > 0 ? static_cast<double>(found.grants) / window_s() : 0; }
   const std::string& cluster_label() const {
     return topology_kind.empty() ? topology : topology_kind;
@@ -241,6 +310,8 @@ struct result {
     const auto all = static_cast<double>(totals.counts.due());
     return all > 0 ? static_cast<double>(totals.counts[counter::granted]) / all : 0;
   }
+  double sum_ns(series s) const { return static_cast<double>(totals[s].sum_ns()); }
+  double median_ns(series s) const { return static_cast<double>(totals[s].value_at_quantile(0.5)); }
   stats::attempts responses() const { return totals.all_attempts(series::response); }
   // Of the lock's sessions, spelled as in a job. Empty if it is unknown.
   std::string isolation() const {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "harness/analysis/diagnosis/factors.hpp"
 #include "harness/base/messages/messages.hpp"
@@ -49,5 +50,13 @@ struct cause {
   resource limit = resource::server;
   double ns = 0;  // of the clients' time
 };
+
+inline cause key_cause(message advice) {
+  return {cause_kind::hot_key, std::move(advice), resource::keys};
+}
+
+inline cause client_cause(message advice, double ns = 0) {
+  return {cause_kind::clients, std::move(advice), resource::clients, ns};
+}
 
 }  // namespace lockmark::run

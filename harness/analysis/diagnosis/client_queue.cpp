@@ -1,9 +1,7 @@
 #include "harness/analysis/diagnosis/client_queue.hpp"
 
 #include <algorithm>
-#include <cmath>
 
-#include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/load_causes.hpp"
 #include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/base/messages/catalog_validity.hpp"
@@ -16,9 +14,8 @@ namespace {
 // off a backlog after the window.
 double mean_busy_clients(const result& r) {
   double busy_ns = 0;
-  for (const series s : {series::service, series::hold, series::release, series::pipe}) {
-    busy_ns += static_cast<double>(r.totals[s].sum_ns());
-  }
+  for (const series s : {series::service, series::hold, series::release, series::pipe})
+    busy_ns += r.sum_ns(s);
   return busy_ns / static_cast<double>(r.window_ns);
 }
 
@@ -67,8 +64,7 @@ bool has_backlog_passed(const result& r) {
   // Outside of one stall, the lock was faster than the arrivals, however long it took to catch up.
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
   const double served_share =
-      static_cast<double>(r.found.grants) /
-      static_cast<double>(std::max<std::uint64_t>(1, r.totals.counts.due()));
+      quotient(r.found.grants, std::max<std::uint64_t>(1, r.totals.counts.due()));
   if (has_one_stall(r) && r.self.unserved_share <= tail_share && r.job.burst == 0 &&
       served_share > 1 - ((1 - negligible_share) * gap_ns / static_cast<double>(r.window_ns)) &&
       r.job.stages.empty() && is_negligible(r.totals[series::hold].max_ns(), gap_ns))
@@ -92,10 +88,7 @@ bool lacks_clients(const result& r) {
 }
 
 std::optional<cause> find_client_limit(const result& r, const wait_analysis& waits) {
-  const auto queued_ns = static_cast<double>(r.totals[series::queue_lag].sum_ns());
-  const auto limit = [&](message why, double ns) {
-    return cause{cause_kind::clients, std::move(why), resource::clients, ns};
-  };
+  const double queued_ns = r.sum_ns(series::queue_lag);
   const std::uint64_t clients = r.job.clients_in_all();
   // The only key could not serve the rate with any number of clients.
   if (r.job.key_count() == 1 && waits.key_share() >= notable_queue_share &&
@@ -103,14 +96,14 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
     return std::nullopt;
   if (lacks_clients(r)) {
     // A dropped arrival would have waited for at least one attempt.
-    const double ns =
-        queued_ns + static_cast<double>(r.totals[series::timer_lag].sum_ns()) + waits.busy_ns() + 1;
+    const double ns = queued_ns + r.sum_ns(series::timer_lag) + waits.busy_ns() + 1;
     if (find_full_pool(r, waits))
-      return limit(msg<"bottleneck_clients_and_pool">(clients, r.job.connections.pool_size), ns);
+      return client_cause(msg<"bottleneck_clients_and_pool">(clients, r.job.connections.pool_size),
+                          ns);
     const double lone_ns = waits.lone_acquire_ns().value_or(0);
     if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count()))
-      return limit(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), ns);
-    return limit(
+      return client_cause(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), ns);
+    return client_cause(
         msg<"bottleneck_clients_slow_down">(arg::ns(waits.loaded_acquire_ns()), arg::ns(lone_ns)),
         ns);
   }
@@ -128,8 +121,8 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
       r.self.queued_share < tail_share || in_lock_ns > negligible_share * waits.busy_ns())
     return std::nullopt;
   if (!r.job.sizes_clients)
-    return limit(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), queued_ns);
-  return limit(
+    return client_cause(msg<"bottleneck_clients_rate">(clients, enough_clients(r)), queued_ns);
+  return client_cause(
       msg<"bottleneck_chosen_clients">(clients, arg::share(r.self.queued_share), enough_clients(r)),
       queued_ns);
 }
@@ -137,8 +130,7 @@ std::optional<cause> find_client_limit(const result& r, const wait_analysis& wai
 std::optional<cause> find_overloaded_key(const result& r) {
   const std::optional<key_overload> key = overload_of_hottest_key(r);
   if (!key) return std::nullopt;
-  return cause{cause_kind::hot_key, msg<"bottleneck_overloaded_key">(key->needed, key->allowed),
-               resource::keys};
+  return key_cause(msg<"bottleneck_overloaded_key">(key->needed, key->allowed));
 }
 
 std::optional<message> explain_backlog(result& r) {
@@ -149,10 +141,10 @@ std::optional<message> explain_backlog(result& r) {
                              : r.account.limit();
   const bool was_served = r.self.unserved_share <= tail_share;
   // A starved run is a bound, with or without a backlog.
-  const bool is_stopped = begins_with_stop(r.account);
-  const bool is_own = limit == resource::load_generator ||
-                      (limit == resource::host && is_stopped) ||
-                      (limit == resource::host && !has_finding(v.reasons, finding_type::starved));
+  const bool is_stopped = r.account.begins_with_stop();
+  const bool is_own =
+      limit == resource::load_generator ||
+      (limit == resource::host && (is_stopped || !has_finding(v.reasons, finding_type::starved)));
   const bool has_passed = limit == resource::outage ? !r.account.named.empty()
                                                     : was_served && (limit == resource::stalls ||
                                                                      limit == resource::host);
@@ -165,9 +157,9 @@ std::optional<message> explain_backlog(result& r) {
   }
   const arg::share share(r.self.queued_share);
   if (r.job.sizes_clients && !is_stopped && r.self.queued_share >= tail_share &&
-      static_cast<double>(r.totals[series::queue_lag].sum_ns()) >=
+      r.sum_ns(series::queue_lag) >=
           (has_passed ? most_share : negligible_share) * r.totals.waited_ns()) {
-    v.reasons.insert(v.reasons.begin(), begins_with_interruption(r.account)
+    v.reasons.insert(v.reasons.begin(), r.account.begins_with_interruption()
                                             ? msg<"backlog_of_interruption">(share)
                                             : msg<"chosen_clients">(r.job.clients_in_all(), share));
   } else if (!v.saturated && r.self.queued_share > 0) {

@@ -47,8 +47,8 @@ std::optional<cause> blocked_inserts(const result& r) {
     return std::nullopt;
   if (has_harmful_faults(r.job) || r.found.waits.all().share(waits::part::free) < most_share)
     return std::nullopt;
-  const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
-  return cause{cause_kind::deadlock, msg<"bottleneck_gap_locks">(arg::share(share))};
+  const arg::share share(quotient(timed_out, r.attempts()));
+  return cause{cause_kind::deadlock, msg<"bottleneck_gap_locks">(share)};
 }
 
 // A shared server also counts the deadlocks of other programs, so the run must show an effect.
@@ -56,7 +56,7 @@ std::optional<cause> counted_by_server(const result& r) {
   std::uint64_t deadlocks = 0;
   for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
   const auto names_one = [](const error_counts::entry& e) {
-    return lower_case(e.text).find("deadlock") != std::string::npos;
+    return lower_case(e.text).contains("deadlock");
   };
   const bool was_noticed = std::ranges::any_of(r.totals.errors.texts, names_one) ||
                            std::ranges::any_of(r.logged_errors.texts, names_one);
@@ -99,10 +99,7 @@ std::string describe_deadlocks(const result& r) {
 // A cycle keeps at least two clients waiting until one of them gives up.
 std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
   const std::uint64_t deadlocks = deadlocks_of(r);
-  if (deadlocks == 0) {
-    std::optional<cause> reported = counted_by_server(r);
-    return reported ? reported : blocked_inserts(r);
-  }
+  if (deadlocks == 0) return counted_by_server(r).or_else([&r] { return blocked_inserts(r); });
   const std::uint64_t timed_out = std::min(deadlocks, r.totals.counts[counter::refused_deadline]);
   const double lost_ns =
       2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());
@@ -115,7 +112,7 @@ std::optional<cause> find_deadlocks(const result& r, double busy_ns) {
 // its keys.
 std::optional<cause> find_starved_holders(const result& r) {
   const auto waited_ns = static_cast<double>(r.totals.work_pool_wait_ns);
-  const auto held_ns = static_cast<double>(r.totals[series::hold].sum_ns());
+  const double held_ns = r.sum_ns(series::hold);
   const bool is_notable = waited_ns > held_ns && !is_negligible(waited_ns, r.window_ns);
   if (r.job.work != work_pool::same || !is_notable) return std::nullopt;
   return cause{cause_kind::pool,

@@ -15,8 +15,7 @@ namespace {
 
 // Each kind of call is judged separately, so that many good renewals cannot hide failed acquires.
 bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
-  return failed >= fewest_failures &&
-         static_cast<double>(failed) >= max_failed_share * static_cast<double>(all);
+  return failed >= fewest_failures && reaches(failed, max_failed_share, all);
 }
 
 // A long outage or a call that hangs produces few failures, so their time is judged too.
@@ -28,7 +27,7 @@ double failing_time_share(const result& r) {
 // One failed release can lock out all other clients, whose attempts then time out without an error.
 double outage_share(const result& r) {
   if (r.window_ns <= 0 || r.totals.counts.answered() == 0) return 0;
-  return static_cast<double>(r.progress.longest_outage_ns) / static_cast<double>(r.window_ns);
+  return quotient(r.progress.longest_outage_ns, r.window_ns);
 }
 
 std::optional<message> lost_time(const result& r) {
@@ -50,9 +49,6 @@ std::optional<message> hung_clients_of(const result& r) {
 error_verdict judge_errors(const result& r) {
   const tally& n = r.totals.counts;
   const error_counts& errors = r.totals.errors;
-  const auto failed_releases = [](const tally& t) {
-    return t[counter::release_doubt] + t[counter::release_unavailable];
-  };
   const std::uint64_t releases = r.lock_has.has(feature::optimistic) ? 0 : n[counter::granted];
   const std::uint64_t renewals = n[counter::renewals] + n[counter::renewals_lost];
   error_verdict v;
@@ -60,8 +56,8 @@ error_verdict judge_errors(const result& r) {
   const write_tally& writes = r.totals.writes.endings;
   std::uint64_t failed_writes = writes[write_ending::failed] + writes[write_ending::in_doubt];
   if (r.rows.place != row_place::second_target)
-    failed_writes -= std::min(failed_writes, failed_releases(n));
-  v.failed = n.failed_attempts() + failed_releases(n) + errors.failed_renewals + failed_writes;
+    failed_writes -= std::min(failed_writes, n.failed_releases());
+  v.failed = n.failed_attempts() + n.failed_releases() + errors.failed_renewals + failed_writes;
   v.operations = n.attempts() + ((r.job.writes() ? 2 : 1) * releases) + renewals;
   if (errors.texts.empty()) return v;
   const trouble own = unexcused_trouble(r);
@@ -70,13 +66,13 @@ error_verdict judge_errors(const result& r) {
   v.many = v.unexpected &&
            (exceeds_failed_share(own.counts.failed_attempts(), n.attempts() - n.failed_attempts() +
                                                                    own.counts.failed_attempts()) ||
-            exceeds_failed_share(failed_releases(own.counts), releases) ||
+            exceeds_failed_share(own.counts.failed_releases(), releases) ||
             exceeds_failed_share(own.errors.failed_renewals, renewals) ||
             exceeds_failed_share(failed_writes, releases) || lost_time(r).has_value());
   const error_counts::entry& top = (v.unexpected ? own.errors : errors).texts.front();
 
   if (v.many && v.failed > 0) {
-    const std::uint64_t failed = own.counts.failed_attempts() + failed_releases(own.counts) +
+    const std::uint64_t failed = own.counts.failed_attempts() + own.counts.failed_releases() +
                                  own.errors.failed_renewals + failed_writes;
     v.summary = (r.job.faults.empty()
                      ? msg<"many_errors">

@@ -32,8 +32,7 @@ bool has_calls_in_doubt(const trouble& t) {
 void add_unexcused(const result& r, const std::vector<excuse>& excuses,
                    std::span<const trouble> episode, trouble& sum) {
   const trouble& first = episode.front();
-  const bool never_ends =
-      episode.back().until_ns + check::episode_gap_ns > r.window_start_ns + r.window_ns;
+  const bool never_ends = episode.back().until_ns + check::episode_gap_ns > r.window_end_ns();
   for (const trouble& t : episode) {
     bool is_excused = false;
     bool is_recovering = false;
@@ -96,7 +95,7 @@ std::vector<excuse> fault_excuses(const result& r) {
   const bool are_unknown =
       std::ranges::count(r.marks, true, &mark::is_of_job) > std::ssize(r.faults);
   if ((r.faults.empty() || are_unknown) && has_harmful_faults(r.job)) {
-    all.push_back({0, r.window_start_ns + r.window_ns});
+    all.push_back({0, r.window_end_ns()});
   }
   for (const fault_finding& f : r.faults) {
     if (f.is_harmless) continue;
@@ -156,7 +155,7 @@ std::optional<double> undisturbed_success_rate(const result& r) {
     all += p.granted + p.not_granted;
   }
   if (all < fewest_attempts) return std::nullopt;
-  return static_cast<double>(granted) / static_cast<double>(all);
+  return quotient(granted, all);
 }
 
 }  // namespace lockmark::run

@@ -1,5 +1,5 @@
 // The factors with which a run's measurements are compared. check/progress_thresholds.hpp has those
-// of progress, and measure/noise.hpp those of the host.
+// of progress, and host/noise.hpp those of the host.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,20 @@ inline constexpr double tail_share = 0.01;
 // Fewer failures than this may be an accident.
 inline constexpr std::uint64_t fewest_failures = 3;
 
+constexpr double quotient(auto part, auto whole) {
+  return static_cast<double>(part) / static_cast<double>(whole);
+}
+constexpr bool reaches(auto part, double share, auto whole) {
+  return static_cast<double>(part) >= share * static_cast<double>(whole);
+}
 constexpr bool is_most(auto part, auto whole) {
-  return static_cast<double>(part) >= most_share * static_cast<double>(whole);
+  return reaches(part, most_share, whole);
 }
 constexpr bool is_negligible(auto part, auto whole) {
   return static_cast<double>(part) < negligible_share * static_cast<double>(whole);
 }
 constexpr bool reaches_tail(auto part, auto whole) {
-  return static_cast<double>(part) >= tail_share * static_cast<double>(whole);
+  return reaches(part, tail_share, whole);
 }
 
 // Naming a cause ---------------------------------------------------------------------------------

@@ -44,7 +44,7 @@ std::string connections_text(const result& r) {
 bool has_hung(const result& r) {
   const auto& texts = r.totals.errors.texts;
   const bool had_no_reply =
-      std::ranges::count(texts, no_external_reply, &error_counts::entry::text) > 0;
+      std::ranges::contains(texts, no_external_reply, &error_counts::entry::text);
   return r.totals.errors.hung_clients > 0 || (r.how == ending::server_lost && had_no_reply);
 }
 
@@ -77,10 +77,9 @@ std::optional<cause> find_logged_errors(const result& r) {
                                (waited_for_holders ? 0 : n[counter::refused_deadline]);
   const error_counts::entry& top = r.logged_errors.texts.front();
   if (failed < fewest_failures || !reaches_tail(failed, n.attempts()) ||
-      static_cast<double>(top.count) < notable_queue_share * static_cast<double>(failed)) {
+      !reaches(top.count, notable_queue_share, failed))
     return std::nullopt;
-  }
-  const double share = static_cast<double>(n.not_granted()) / static_cast<double>(n.attempts());
+  const double share = quotient(n.not_granted(), n.attempts());
   return cause{cause_kind::errors, msg<"bottleneck_logged">(arg::share(share))};
 }
 
@@ -117,15 +116,12 @@ std::optional<cause> find_starved_role(const result& r) {
         !is_negligible(other.counts.not_granted(), other.counts.due()))
       continue;
     const bool waited_long =
-        r.job.burst == 0 &&
-        median_ns(role) >= notable_queue_share * static_cast<double>(r.window_ns);
+        r.job.burst == 0 && reaches(median_ns(role), notable_queue_share, r.window_ns);
     if (is_most(granted, due) && !(waited_long && is_negligible(median_ns(other), median_ns(role))))
       continue;
-    return cause{cause_kind::starvation,
-                 (is_reader ? msg<"starved_readers">
-                            : msg<"starved_writers">)(granted, due, arg::ns(median_ns(role)),
-                                                      arg::ns(median_ns(other))),
-                 resource::keys};
+    const auto finding = is_reader ? msg<"starved_readers"> : msg<"starved_writers">;
+    const arg::ns own(median_ns(role)), others(median_ns(other));
+    return cause{cause_kind::starvation, finding(granted, due, own, others), resource::keys};
   }
   return std::nullopt;
 }

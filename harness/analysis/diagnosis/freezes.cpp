@@ -70,22 +70,16 @@ void add_mark(result& r, const freeze& f, std::string_view kind, std::string tex
   r.marks.push_back({at_s, as_seconds(f.for_ns), std::string(kind), std::move(text), false});
 }
 
-void sort_marks(result& r) {
-  std::ranges::stable_sort(r.marks, {}, &mark::at_s);
-}
-
 // The sentence of the verdict: about all workers if each stood for at least half as long as the one
 // that stood longest, else about that one.
 message describe(const result& r, const std::vector<freeze>& all,
                  const std::map<std::uint64_t, std::int64_t>& stood_ns) {
-  const auto by_time = [](const auto& a, const auto& b) { return a.second < b.second; };
-  const auto worst = std::max_element(stood_ns.begin(), stood_ns.end(), by_time);
-  const auto least = std::min_element(stood_ns.begin(), stood_ns.end(), by_time);
+  const auto time_of = [](const auto& worker) { return worker.second; };
+  const auto worst = std::ranges::max_element(stood_ns, {}, time_of);
+  const auto least = std::ranges::min_element(stood_ns, {}, time_of);
   const bool together = stood_ns.size() >= r.workers && 2 * least->second >= worst->second;
-  std::vector<freeze> own;
-  std::ranges::copy_if(all, std::back_inserter(own),
-                       [&](const freeze& f) { return f.worker == worst->first; });
-  const freeze longest = *std::ranges::max_element(own, {}, &freeze::for_ns);
+  const freeze longest = std::ranges::max(
+      all, {}, [&](const freeze& f) { return f.worker == worst->first ? f.for_ns : 0; });
   const arg::ns stalled(worst->second), window(r.window_ns);
   const arg::ns length(longest.for_ns), start(longest.from_ns - r.window_start_ns);
   const bool apart = r.job.participants > 0;
@@ -153,9 +147,8 @@ std::vector<freeze> unexplained(std::span<const freeze> seen,
 }
 
 void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) {
-  const std::int64_t end_ns = r.window_start_ns + r.window_ns;
   const auto all =
-      unexplained(r.totals.freezes, one_by_one(r, inflicted), r.window_start_ns, end_ns);
+      unexplained(r.totals.freezes, one_by_one(r, inflicted), r.window_start_ns, r.window_end_ns());
   if (all.empty() || r.window_ns <= 0) return;
   std::map<std::uint64_t, std::int64_t> stood_ns;
   for (const freeze& f : all) stood_ns[f.worker] += f.for_ns;
@@ -177,7 +170,7 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) 
              fmt::format("{} stalled for {:.2f} s (not an injected fault)",
                          who(r, groups[i].workers), as_seconds(groups[i].span.for_ns)));
   }
-  sort_marks(r);
+  std::ranges::stable_sort(r.marks, {}, &mark::at_s);
   take_out_of_gap(r.found, groups);
 }
 
@@ -215,7 +208,7 @@ void judge_own_freezes(result& r, std::span<const freeze> of_lockmark,
         r, inside, mark_of_lockmark,
         fmt::format("the main lockmark process stalled for {:.2f} s", as_seconds(inside.for_ns)));
   }
-  sort_marks(r);
+  std::ranges::stable_sort(r.marks, {}, &mark::at_s);
 }
 
 }  // namespace lockmark::run

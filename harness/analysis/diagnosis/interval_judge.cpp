@@ -16,9 +16,7 @@ namespace {
 // The median of the releases that worked. Those that failed have usually waited for a timeout.
 std::int64_t usual_release_ns(const result& r) {
   const stats::histogram& releases = r.totals[series::release];
-  const tally& n = r.totals.counts;
-  const auto failed =
-      static_cast<double>(n[counter::release_doubt] + n[counter::release_unavailable]);
+  const auto failed = static_cast<double>(r.totals.counts.failed_releases());
   const auto all = static_cast<double>(releases.count());
   return failed < all ? releases.value_at_quantile((1 - (failed / all)) / 2) : 0;
 }
@@ -32,11 +30,7 @@ std::int64_t observed_ns(const unserved_interval& i) {
 }  // namespace
 
 interval_judge::interval_judge(const result& r, const progress_rules& rules)
-    : run_(r),
-      rules_(rules),
-      faults_(fault_excuses(r)),
-      end_ns_(r.window_start_ns + r.window_ns),
-      usual_release_ns_(usual_release_ns(r)) {
+    : run_(r), rules_(rules), faults_(fault_excuses(r)), usual_release_ns_(usual_release_ns(r)) {
   pauses_.push_back({0, r.window_start_ns});
   for (const freeze& f : r.totals.freezes) {
     pauses_.push_back({f.from_ns, f.until_ns()});
@@ -131,7 +125,7 @@ bool interval_judge::may_follow_command(const unserved_interval& i) const {
 }
 
 bool interval_judge::lasts_to_the_end(const unserved_interval& i) const {
-  return i.until_ns >= end_ns_ - (i.served_ns == 0 ? least_unserved_ns : 0);
+  return i.until_ns >= run_.window_end_ns() - (i.served_ns == 0 ? least_unserved_ns : 0);
 }
 
 // An expiry excuses a wait only if the load has seen it happen.
@@ -143,7 +137,7 @@ bool interval_judge::is_finding(const unserved_interval& i,
 }
 
 std::vector<excuse> interval_judge::in_window(std::vector<excuse> others) const {
-  others.push_back({end_ns_, window::never});
+  others.push_back({run_.window_end_ns(), window::never});
   return others;
 }
 

@@ -42,7 +42,6 @@ class interval_judge {
   const result& run_;
   const progress_rules& rules_;
   const std::vector<excuse> faults_;
-  const std::int64_t end_ns_;
   const std::int64_t usual_release_ns_;
   std::vector<excuse> pauses_;
   std::vector<excuse> stalls_;  // the pauses in the load that no fault caused

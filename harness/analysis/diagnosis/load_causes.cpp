@@ -14,25 +14,16 @@
 namespace lockmark::run {
 namespace {
 
-double total_ns(const result& r, series s) {
-  return static_cast<double>(r.totals[s].sum_ns());
-}
-
 cause too_few_clients(const result& r) {
   if (r.job.ramps_clients())
-    return {cause_kind::clients,
-            msg<"bottleneck_stage_clients">(config::stages_of(r.job).most_clients()),
-            resource::clients};
-  return {cause_kind::clients, msg<"bottleneck_clients">(r.job.clients_in_all()),
-          resource::clients};
+    return client_cause(msg<"bottleneck_stage_clients">(config::stages_of(r.job).most_clients()));
+  return client_cause(msg<"bottleneck_clients">(r.job.clients_in_all()));
 }
 
 // Something that lockmark cannot see makes the calls queue, even if the server's CPU is idle.
 bool calls_queue(const result& r, const wait_analysis& waits) {
   const std::optional<double> lone_ns = waits.lone_acquire_ns();
-  const double usual_ns =
-      std::min(waits.loaded_acquire_ns(),
-               static_cast<double>(r.totals[series::service].value_at_quantile(0.5)));
+  const double usual_ns = std::min(waits.loaded_acquire_ns(), r.median_ns(series::service));
   return lone_ns &&
          usual_ns >= std::max(static_cast<double>(slow_call.count()), clear_factor * *lone_ns) &&
          !has_finding(r.verdict.reasons, finding_type::starved);
@@ -61,8 +52,7 @@ bool has_room_for_clients(const result& r, const wait_analysis& waits) {
 
 double share_not_granted(const result& r) {
   const tally& n = r.totals.counts;
-  return static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
-         static_cast<double>(n.attempts());
+  return quotient(n.not_granted() - n[counter::in_flight_at_end], n.attempts());
 }
 
 // An overloaded lock drops attempts, which needs no other explanation.
@@ -82,10 +72,8 @@ std::optional<cause> shared_cpu(const result& r) {
                  msg<"bottleneck_both_cpus">(arg::share(r.busiest_worker), arg::share(server))};
   }
   // Clients that poll use the CPU because they wait, and not the other way around.
-  const auto commands = r.server.find("commands");
-  const bool polls = commands != r.server.end() &&
-                     static_cast<double>(commands->second) >
-                         many_commands_per_grant * static_cast<double>(r.grants_in_all);
+  const bool polls =
+      server_commands(r) > many_commands_per_grant * static_cast<double>(r.grants_in_all);
   if (polls || !fills_machine(r.self)) return std::nullopt;
   return cause{
       cause_kind::load_generator,
@@ -107,19 +95,15 @@ std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits)
   const bool keeps_connection =
       r.lock_has.has(feature::session_bound) && !r.lock_has.has(feature::session_timeout);
   const double used_ns =
-      keeps_connection ? waits.busy_ns() - total_ns(r, series::pool_wait) : times.in_calls;
+      keeps_connection ? waits.busy_ns() - r.sum_ns(series::pool_wait) : times.in_calls;
   const std::uint64_t size = r.job.connections.pool_size;
   const bool is_full_with_clients =
       keeps_connection && size == r.job.clients && r.self.clients_all_busy;
   if (!is_full_with_clients && used_ns < busy_pool_share * static_cast<double>(r.window_ns) *
                                              static_cast<double>(size * r.job.instances))
     return std::nullopt;
-  if (size < r.job.clients && waits.pool_share() >= tail_share)
-    return cause{cause_kind::pool,
-                 msg<"bottleneck_pool">(arg::share(waits.profile_share_in_pool()), size),
-                 resource::pool};
-  return cause{cause_kind::clients,
-               msg<"bottleneck_clients_and_pool">(r.job.clients_in_all(), size), resource::clients};
+  if (size < r.job.clients && waits.pool_share() >= tail_share) return waits.small_pool();
+  return client_cause(msg<"bottleneck_clients_and_pool">(r.job.clients_in_all(), size));
 }
 
 // Arrivals that are further apart than one turn at the lock meet only after a stall.
@@ -130,9 +114,8 @@ std::optional<message> arrivals_without_contention(const result& r) {
       job.has_private_keys() || job.clients_in_all() == 1 || r.holders == 0 || r.attempts() == 0 ||
       !job.faults.empty())
     return std::nullopt;
-  const auto median_ns = [&r](series s) { return r.totals[s].value_at_quantile(0.5); };
-  const auto turn_ns = static_cast<double>(median_ns(series::hold) + median_ns(series::release));
-  const double met = static_cast<double>(r.found.chances) / static_cast<double>(r.attempts());
+  const double turn_ns = r.median_ns(series::hold) + r.median_ns(series::release);
+  const double met = quotient(r.found.chances, r.attempts());
   if (turn_ns * r.self.offered_per_s >= 1e9 || met > share_due_to_stalls || r.tps() == 0)
     return std::nullopt;
   return msg<"even_arrivals">(job.rate
@@ -155,7 +138,7 @@ double key_utilization(const result& r) {
 
 double key_occupancy(const result& r) {
   const double held = key_utilization(r);
-  return held == 0 ? 0 : held * (1 + (total_ns(r, series::release) / total_ns(r, series::hold)));
+  return held == 0 ? 0 : held * (1 + (r.sum_ns(series::release) / r.sum_ns(series::hold)));
 }
 
 // An attempt that a later key turns away loses its earlier ones, so faster retries would not help.
@@ -164,17 +147,16 @@ std::optional<cause> refused_further_keys(const result& r) {
   if (r.found.waits.further_keys <= 0 || r.found.waits.contended <= 0 ||
       is_negligible(refused, r.attempts()))
     return std::nullopt;
-  const double share = static_cast<double>(refused) / static_cast<double>(r.attempts());
-  return cause{cause_kind::hot_key, msg<"bottleneck_gave_up">(arg::share(share)), resource::keys};
+  const double share = quotient(refused, r.attempts());
+  return key_cause(msg<"bottleneck_gave_up">(arg::share(share)));
 }
 
 std::optional<cause> unindexed_rows(const result& r) {
   if (found_in(r.job.options, "indexed") != "false" || r.client || r.job.key_count() == 1)
     return std::nullopt;
-  if (is_most(total_ns(r, series::hold) + total_ns(r, series::release),
-              total_ns(r, series::service)))
+  if (is_most(r.sum_ns(series::hold) + r.sum_ns(series::release), r.sum_ns(series::service)))
     return std::nullopt;
-  return cause{cause_kind::hot_key, msg<"bottleneck_unindexed">(), resource::keys};
+  return key_cause(msg<"bottleneck_unindexed">());
 }
 
 cause without_saturation(const result& r, const wait_analysis& waits) {
@@ -188,13 +170,13 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
     const bool were_refused =
         is_most(r.totals.counts[counter::refused_busy], r.totals.counts.not_granted());
     if (were_refused && is_most(waits.contended_share(), share_not_granted(r)))
-      return {cause_kind::hot_key, msg<"bottleneck_gave_up">(share), resource::keys};
+      return key_cause(msg<"bottleneck_gave_up">(share));
     return {has_kept_up && were_refused ? cause_kind::none : cause_kind::unknown,
             msg<"bottleneck_not_granted">(share)};
   }
   // Keys, calls and the pool may each have kept the clients busy.
   if (has_kept_up && r.job.burst == 0 && r.self.queued_share >= notable_queue_share &&
-      total_ns(r, series::queue_lag) >= slow_tail_ns * static_cast<double>(r.attempts()))
+      r.sum_ns(series::queue_lag) >= slow_tail_ns * static_cast<double>(r.attempts()))
     return {cause_kind::unknown, msg<"bottleneck_unknown">()};
   if (has_kept_up && (!calls_queue(r, waits) || waits.call_share() < most_share ||
                       r.job.burst > 0 || r.job.clients_in_all() == 1)) {
@@ -203,27 +185,21 @@ cause without_saturation(const result& r, const wait_analysis& waits) {
             can_be_searched ? msg<"bottleneck_none">() : msg<"bottleneck_kept_up">(),
             resource::clients};
   }
-  if (const std::size_t unserved = unserved_clients(r); unserved > 0) {
+  if (const std::size_t unserved = unserved_clients(r); unserved > 0)
     return {cause_kind::unknown, msg<"bottleneck_unserved">(unserved)};
-  }
   if (mostly_thinks(r, waits)) {
-    return {
-        cause_kind::none,
-        msg<"bottleneck_thinking">(arg::share(std::floor(100 * thinking_share(r, waits)) / 100)),
-        resource::clients};
+    const arg::share share(std::floor(100 * thinking_share(r, waits)) / 100);
+    return {cause_kind::none, msg<"bottleneck_thinking">(share), resource::clients};
   }
   // Whether further clients would use the idle time of these keys depends on the lock.
   const double held_ns =
-      total_ns(r, series::hold) / static_cast<double>(r.job.key_count()) / std::max(1U, r.holders);
+      r.sum_ns(series::hold) / static_cast<double>(r.job.key_count()) / std::max(1U, r.holders);
   const bool may_lose_it =
       !r.totals.roles.empty() || (r.holders > 0 && !r.lock_has.has(feature::server_wait));
   // A key is also taken while its grant and its release are on their way.
-  const double taken =
-      r.holders > 1 && key_utilization(r) > 0
-          ? key_utilization(r) *
-                (1 + (static_cast<double>(r.totals[series::release].value_at_quantile(0.5)) /
-                      std::max(1.0, r.totals[series::hold].mean_ns())))
-          : 0;
+  const double releases_per_hold =
+      r.median_ns(series::release) / std::max(1.0, r.totals[series::hold].mean_ns());
+  const double taken = r.holders > 1 ? key_utilization(r) * (1 + releases_per_hold) : 0;
   if (((may_lose_it && is_most(held_ns, r.window_ns)) || taken >= full_key_share) &&
       !r.job.has_private_keys() && !r.job.arrives_by_rate())
     return {cause_kind::unknown, msg<"bottleneck_unknown">()};
@@ -250,7 +226,7 @@ bool mostly_thinks(const result& r, const wait_analysis& waits) {
 std::optional<cause> oversized_burst(const result& r) {
   if (r.job.burst == 0 || r.totals.counts[counter::refused_deadline] == 0 ||
       key_utilization(r) == 0 || (r.job.connections.is_pool() && r.found.waits.contended == 0) ||
-      (r.job.connections.is_pool() && total_ns(r, series::release) > total_ns(r, series::hold)))
+      (r.job.connections.is_pool() && r.sum_ns(series::release) > r.sum_ns(series::hold)))
     return std::nullopt;
   const bool is_constant =
       r.job.hold.kind == config::distribution::shape::constant && r.job.operations.empty();
@@ -262,8 +238,7 @@ std::optional<cause> oversized_burst(const result& r) {
   const auto wait_ns = static_cast<double>(r.job.longest_wait().count());
   if (static_cast<double>(holds) * hold_ns <= wait_ns + arrivals_ns) return std::nullopt;
   if (auto both = wait_analysis(r).key_and_pool()) return both;
-  return cause{cause_kind::hot_key,
-               msg<"bottleneck_burst">(holds, arg::ns(hold_ns), arg::ns(wait_ns)), resource::keys};
+  return key_cause(msg<"bottleneck_burst">(holds, arg::ns(hold_ns), arg::ns(wait_ns)));
 }
 
 cause starved_machine(const result& r) {

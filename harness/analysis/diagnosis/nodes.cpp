@@ -1,13 +1,12 @@
 #include "harness/analysis/diagnosis/nodes.hpp"
 
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <cctype>
 #include <map>
 #include <set>
 #include <span>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/job/target/url.hpp"
 #include "harness/measure/check/progress_thresholds.hpp"
@@ -25,12 +24,11 @@ bool has_address(const std::string& error, const std::string& address) {
 }
 
 bool has_nearly_all_errors(const failing_server& s) {
-  return static_cast<double>(s.errors) >= one_server_share * static_cast<double>(s.all_errors);
+  return reaches(s.errors, one_server_share, s.all_errors);
 }
 
 double mean_ns(std::int64_t ns, std::int64_t calls) {
-  return static_cast<double>(std::max<std::int64_t>(0, ns)) /
-         static_cast<double>(std::max<std::int64_t>(1, calls));
+  return quotient(std::max<std::int64_t>(0, ns), std::max<std::int64_t>(1, calls));
 }
 
 // The waiting beyond that of a usual interval, if it has only one peak.
@@ -144,8 +142,8 @@ std::optional<failing_server> find_failing_server(const result& r, std::uint64_t
 
 std::optional<cause> find_server_errors(const result& r) {
   const std::optional<failing_server> server = find_failing_server(r);
-  if (!server || static_cast<double>(std::min(server->errors, r.totals.errors.total())) <
-                     max_failed_share * static_cast<double>(r.attempts()))
+  if (!server ||
+      !reaches(std::min(server->errors, r.totals.errors.total()), max_failed_share, r.attempts()))
     return std::nullopt;
   return cause{cause_kind::errors,
                msg<"bottleneck_failing_server">(server->address, server->errors, server->all_errors,
@@ -161,19 +159,14 @@ std::optional<cause> find_slow_server(const result& r, const wait_analysis& wait
   const auto median_ns =
       static_cast<double>(r.totals.nodes.at(last_slow->address).latency.value_at_quantile(0.5));
   if (!is_clearly_slower(median_ns, next_ns) && find_paused_server(r)) return std::nullopt;
-  std::vector<std::string> slow;
+  const std::span slow(all.begin(), std::next(last_slow));
   double excess_ns = 0;
-  for (const node_speed& node : std::span(all.begin(), std::next(last_slow))) {
-    slow.push_back(node.address);
-    excess_ns += node.calls * (node.mean_ns - next_ns);
-  }
-  return cause{
-      cause_kind::server,
-      (slow.size() == 1 ? msg<"bottleneck_slow_server">
-                        : msg<"bottleneck_slow_servers">)(fmt::format("{}", fmt::join(slow, ", ")),
-                                                          arg::ns(last_slow->mean_ns),
-                                                          arg::ns(next_ns)),
-      resource::server, excess_ns};
+  for (const node_speed& node : slow) excess_ns += node.calls * (node.mean_ns - next_ns);
+  const auto finding =
+      slow.size() == 1 ? msg<"bottleneck_slow_server"> : msg<"bottleneck_slow_servers">;
+  const std::string names = joined(slow, &node_speed::address);
+  return cause{cause_kind::server, finding(names, arg::ns(last_slow->mean_ns), arg::ns(next_ns)),
+               resource::server, excess_ns};
 }
 
 std::optional<paused_server> find_paused_server(const result& r) {
@@ -200,8 +193,7 @@ std::optional<cause> find_cluster_stall(const result& r) {
   const auto worst =
       *std::ranges::max_element(silent_ns, {}, [](const auto& s) { return s.second; });
   const waits::split tail = r.found.waits.slowest();
-  const double in_calls_ns = tail[waits::part::free] + tail[waits::part::releasing];
-  if (worst.second == 0 || in_calls_ns < tail[waits::part::held]) return std::nullopt;
+  if (worst.second == 0 || tail.in_calls_ns() < tail[waits::part::held]) return std::nullopt;
   const auto is_alike = [&worst](const auto& s) { return is_most(s.second, worst.second); };
   if (std::ranges::count_if(silent_ns, is_alike) > 1) {
     if (!stall) return std::nullopt;
@@ -209,9 +201,9 @@ std::optional<cause> find_cluster_stall(const result& r) {
                  msg<"bottleneck_stalled_period">(arg::seconds(stall->until_s)), resource::stalls,
                  stall->excess_ns};
   }
-  return cause{cause_kind::server,
-               msg<"bottleneck_stalled_server">(worst.first, arg::ns(worst.second)),
-               resource::stalls, stall ? stall->excess_ns : in_calls_ns + tail[waits::part::held]};
+  return cause{
+      cause_kind::server, msg<"bottleneck_stalled_server">(worst.first, arg::ns(worst.second)),
+      resource::stalls, stall ? stall->excess_ns : tail.in_calls_ns() + tail[waits::part::held]};
 }
 
 std::string server_of(const result& r, std::uint32_t client, std::int64_t at_ns) {

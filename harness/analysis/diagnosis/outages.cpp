@@ -67,8 +67,8 @@ message describe_outage(const result& r, bool has_failed) {
       node && is_most(node->longest_ns, found.longest_gap_ns))
     return msg<"bottleneck_paused_server_outage">(length, start, node->address,
                                                   arg::ns(node->longest_ns));
-  const bool has_ended = found.gap_began_ns + found.longest_gap_ns + check::prompt_ns <
-                         r.window_start_ns + r.window_ns;
+  const bool has_ended =
+      found.gap_began_ns + found.longest_gap_ns + check::prompt_ns < r.window_end_ns();
   const bool has_passed = has_ended && has_one_stall(r) && r.success_rate() == 1;
   for (const fault_finding& f : std::views::reverse(r.faults)) {
     const std::int64_t at_ns = time_in(r, f.at_s);
@@ -87,7 +87,7 @@ message describe_outage(const result& r, bool has_failed) {
 // The checks may have seen only some keys or one agent's clients. The gaps are between all grants.
 bool confirms_outage(const result& r, const check::unserved_interval& i) {
   const std::int64_t from_ns = std::max(i.from_ns, r.window_start_ns);
-  const std::int64_t until_ns = std::min(i.until_ns, r.window_start_ns + r.window_ns);
+  const std::int64_t until_ns = std::min(i.until_ns, r.window_end_ns());
   const auto contains_it = [=](const gap& g) {
     return g.began_ns <= from_ns + check::prompt_ns &&
            g.began_ns + g.length_ns >= until_ns - check::prompt_ns;
@@ -107,8 +107,7 @@ void judge_outages(result& r, const interval_judge& judge,
     if (i.scope != check::unserved_scope::all || judge.may_follow_command(i)) continue;
     const std::int64_t ns = judge.remainder_ns(i, check::least_unserved_ns, judge.in_window());
     r.progress.longest_outage_ns = std::max(r.progress.longest_outage_ns, ns);
-    if (ns > 0 && judge.lasts_to_the_end(i))
-      r.progress.stopped_ns = r.window_start_ns + r.window_ns - i.from_ns;
+    if (ns > 0 && judge.lasts_to_the_end(i)) r.progress.stopped_ns = r.window_end_ns() - i.from_ns;
   }
 }
 
@@ -147,7 +146,7 @@ std::optional<cause> find_outage(const result& r, const wait_analysis& waits) {
   // In an open loop, the attempts in the backlog wait as well, for half of the outage on average.
   const double waiting =
       r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9 : r.job.active_clients();
-  const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
+  const double all_ns = busy_ns + r.sum_ns(series::queue_lag);
   if (waiting * stall_ns < notable_queue_share * all_ns) return std::nullopt;
   return outage(false, busy_ns * waiting * stall_ns / all_ns);
 }
@@ -184,7 +183,7 @@ std::optional<cause> find_blocking_fault(const result& r, const wait_analysis& w
   const double longest_ns =
       std::min(length_ns(*worst), static_cast<double>(r.job.shortest_wait().count()));
   const waits::split slow = waits.slower_than(negligible_share * longest_ns);
-  const double ns = slow[waits::part::free] + slow[waits::part::releasing];
+  const double ns = slow.in_calls_ns();
   if (!is_most(r.found.fairness.longest_wait_ns(), longest_ns) || ns < slow[waits::part::held])
     return std::nullopt;
   return cause{cause_kind::outage,

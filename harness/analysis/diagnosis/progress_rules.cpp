@@ -68,7 +68,7 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
   for (const mark& m : r.marks) {
     const bool is_fault = m.kind == "participant_died" || m.kind == "failover";
     if (m.is_of_job || (!is_fault && m.for_s < 1)) continue;
-    const auto at_ns = r.window_start_ns + static_cast<std::int64_t>(m.at_s * 1e9);
+    const std::int64_t at_ns = time_in(r, m.at_s);
     note({at_ns, at_ns + static_cast<std::int64_t>(m.for_s * 1e9)}, is_fault);
   }
 }
@@ -84,8 +84,7 @@ duration progress_rules::abandoned_for(bool by_waiter) const {
 
 duration progress_rules::retry_pause() const {
   const tally& n = run_.totals.counts;
-  if (n[counter::tries] <= n.attempts()) return 0s;
-  return std::max(run_.job.retry.least, run_.job.retry.greatest);
+  return n[counter::tries] > n.attempts() ? run_.job.retry.longest_pause() : duration{};
 }
 
 duration progress_rules::ordinary_delay() const {
@@ -154,7 +153,7 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
                                blocked_until <= leak_expires(k) + overslept;
   if (!has_.has(feature::lease) || !freed_by_expiry || !k.reentered) return std::nullopt;
   // A waiter that may have slept through its retry pause does not show that the key was locked.
-  const duration pause = std::max(run_.job.retry.least, run_.job.retry.greatest);
+  const duration pause = run_.job.retry.longest_pause();
   if (k.retry_from_ns != 0 && blocked_until < from_ns(k.retry_from_ns) + pause + slowest_handoff) {
     return std::nullopt;
   }

@@ -65,7 +65,7 @@ void add_blockage(result& r, const check::unserved_interval& i) {
   }
   if (i.served_ns != 0) return extend_recovery(r, *f, i.key, until_ns, i.served_ns);
   extend_recovery(r, *f, i.key, until_ns, until_ns);
-  const bool is_open = i.until_ns + check::prompt_ns >= r.window_start_ns + r.window_ns;
+  const bool is_open = i.until_ns + check::prompt_ns >= r.window_end_ns();
   add_probed_key(r, *f, i.key, is_open ? window::never : r.found.last_end_ns);
 }
 

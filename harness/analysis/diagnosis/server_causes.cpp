@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "harness/base/durability.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_bottleneck.hpp"
 
 namespace lockmark::run {
@@ -29,11 +31,6 @@ std::optional<double> busiest_server_share(const result& r, std::string_view cou
                      std::min(1.0, static_cast<double>(busy_us) / 1e6 / r.server_counted_s));
   }
   return share;
-}
-
-double server_commands(const result& r) {
-  const auto counted = r.server.find("commands");
-  return counted == r.server.end() ? 0 : static_cast<double>(counted->second);
 }
 
 // The work's time per second of load.
@@ -86,8 +83,7 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const double busy = std::min(1.0, time_share_of(work, r));
   // A call may make several writes, and each also waits for the step that is in progress.
   const double writes =
-      std::clamp(static_cast<double>(work.events) / static_cast<double>(r.grants_in_all + 1) - 1,
-                 1.0, most_writes_per_call);
+      std::clamp(quotient(work.events, r.grants_in_all + 1) - 1, 1.0, most_writes_per_call);
   const double with_queue_ns = writes * step_ns * (r.job.clients_in_all() > 1 ? 1 + busy : 1);
   double explained_ns = 0, slow_calls_ns = 0, slow_calls = 0;
   for (const double call_ns : {waits.loaded_acquire_ns(), releases.mean_ns()}) {
@@ -102,15 +98,18 @@ std::optional<cause> write_step(const server_work& work, const result& r,
   const bool is_saturated = work.kind == work_kind::log_sync && busy >= saturated_fsync_share;
   const double share =
       is_saturated ? 1 : explained_ns / (waits.loaded_acquire_ns() + releases.mean_ns());
+  const auto finding = is_most(step_ns, share * call_ns) ? msg<"bottleneck_server_step">
+                                                         : msg<"bottleneck_server_steps">;
   return cause{cause_kind::server,
-               (!is_most(step_ns, share * call_ns)
-                    ? msg<"bottleneck_server_steps">
-                    : msg<"bottleneck_server_step">)(work.name, arg::ns(std::min(step_ns, call_ns)),
-                                                     arg::ns(call_ns)),
+               finding(work.name, arg::ns(std::min(step_ns, call_ns)), arg::ns(call_ns)),
                is_saturated ? resource::server : resource::clients, share * calls_ns};
 }
 
 }  // namespace
+
+double server_commands(const result& r) {
+  return static_cast<double>(found_in(r.server, "commands"));
+}
 
 std::optional<double> server_cpu_share(const result& r) {
   return busiest_server_share(r, "cpu_us.");
@@ -151,8 +150,7 @@ std::optional<server_stall> find_server_stall(const result& r, const wait_analys
     const double waiting = std::min(static_cast<double>(r.job.clients_in_all()),
                                     attempts / window_ns * each_ns / (1 - share));
     const waits::split slow = waits.slower_than(each_ns / slow_tail_factor);
-    const double seen_ns = slow[waits::part::free] + slow[waits::part::releasing] +
-                           static_cast<double>(r.totals[series::release].sum_ns());
+    const double seen_ns = slow.in_calls_ns() + r.sum_ns(series::release);
     const double cost_ns = std::min(share * window_ns * waiting, seen_ns);
     const bool is_notable = each_ns >= slow_tail_ns ||
                             (each_ns >= usual_step_ns && share >= named_wait_share) ||
@@ -177,18 +175,14 @@ std::vector<cause> find_server_steps(const result& r, const wait_analysis& waits
                                            : write_step(work, r, waits);
     if (found && found->ns > largest[work.kind].ns) largest[work.kind] = *found;
   }
-  std::vector<cause> all;
-  all.reserve(largest.size());
-  for (const auto& entry : largest) all.push_back(entry.second);
-  return all;
+  return std::ranges::to<std::vector>(std::views::values(largest));
 }
 
 std::optional<double> items_per_grant(const result& r) {
   constexpr std::uint64_t fewest_items = 30;
   if (r.server_did.items < fewest_items + r.job.clients_in_all() || r.grants_in_all == 0)
     return std::nullopt;
-  const double each =
-      static_cast<double>(r.server_did.items) / static_cast<double>(r.grants_in_all);
+  const double each = quotient(r.server_did.items, r.grants_in_all);
   return each >= many_items_per_grant ? std::optional(each) : std::nullopt;
 }
 
@@ -199,24 +193,22 @@ std::vector<message> server_costs(const result& r) {
   if (r.grants_in_all > 0 && commands >= many_commands_per_grant * grants &&
       !has_harmful_faults(r.job)) {
     const bool polls = !is_most(r.attempts(), r.totals.counts[counter::tries]);
-    costs.push_back(
-        (polls ? msg<"cost_polling">
-               : msg<"cost_commands">)(arg::number(commands / grants),
-                                       arg::rate(commands /
-                                                 std::max(r.window_s(), r.server_counted_s))));
+    const auto finding = polls ? msg<"cost_polling"> : msg<"cost_commands">;
+    const arg::rate rate(commands / std::max(r.window_s(), r.server_counted_s));
+    costs.push_back(finding(arg::number(commands / grants), rate));
   }
   if (const auto items = items_per_grant(r); items && !r.server_did.is_trimmed) {
     costs.push_back(
         msg<"cost_items">(arg::number(*items), r.server_did.item_unit, r.server_did.items));
   }
   const bool has_slow_calls =
-      std::ranges::count(r.account.named, cause_kind::slow_acquire, &cause::kind) > 0;
+      std::ranges::contains(r.account.named, cause_kind::slow_acquire, &cause::kind);
   const auto syncs_each_change = [](const description::value_type& fact) {
     return fact.first == "server.durability" && durability::syncs_changes(fact.second);
   };
   const bool syncs_unseen =
       std::ranges::any_of(r.server_is, syncs_each_change) &&
-      std::ranges::count(r.server_did.work, work_kind::log_sync, &server_work::kind) == 0;
+      !std::ranges::contains(r.server_did.work, work_kind::log_sync, &server_work::kind);
   if (has_slow_calls && syncs_unseen && r.job.rtt == duration{})
     costs.push_back(msg<"cost_unseen_sync">());
   return costs;

@@ -13,6 +13,9 @@
 
 namespace lockmark::run {
 
+// The commands that the servers counted; 0 if they report none.
+double server_commands(const result& r);
+
 // The share of the time that the busiest server spent on commands or on syncing its log, if the
 // backend reports it.
 std::optional<double> server_cpu_share(const result& r);

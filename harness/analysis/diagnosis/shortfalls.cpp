@@ -4,7 +4,6 @@
 
 #include "harness/analysis/diagnosis/client_queue.hpp"
 #include "harness/analysis/diagnosis/excuses.hpp"
-#include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
 
@@ -30,7 +29,7 @@ void apply_shortfalls(result& r) {
   if (auto found = explain_backlog(r)) all.push_back(std::move(*found));
   validity& v = r.verdict;
   v.reasons.insert(v.reasons.begin(), all.begin(), all.end());
-  if (begins_with_stop(r.account)) {
+  if (r.account.begins_with_stop()) {
     std::ranges::stable_partition(v.reasons.begin() + std::ssize(r.shortfalls), v.reasons.end(),
                                   [](const message& m) { return m.is(finding_type::freeze); });
   }

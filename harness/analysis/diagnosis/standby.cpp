@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
 
 #include "harness/analysis/diagnosis/progress_rules.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
@@ -43,9 +42,8 @@ const fault_finding* worst_fault(const result& r) {
 
 // Whether a holder survived the fault, but could not use its lock meanwhile.
 bool disabled_a_holder(const fault_finding& f) {
-  const auto is_kind = [&f](std::string_view kind) { return f.kind.starts_with(kind); };
-  if (!is_kind("pause_") && !is_kind("stall_") && !is_kind("cut_")) return false;
-  return f.kind.ends_with("_holder") || (f.kind.ends_with("_participant") && !f.keys.empty());
+  return f.disables_client &&
+         (f.target == "holder" || (f.target == "participant" && !f.keys.empty()));
 }
 
 // The longest such fault that no standby took over from, if it was longer than every takeover. Its

@@ -9,7 +9,6 @@
 #include "harness/analysis/diagnosis/deadlocks.hpp"
 #include "harness/analysis/diagnosis/failure_causes.hpp"
 #include "harness/analysis/diagnosis/freezes.hpp"
-#include "harness/analysis/diagnosis/interruptions.hpp"
 #include "harness/analysis/diagnosis/load_causes.hpp"
 #include "harness/analysis/diagnosis/nodes.hpp"
 #include "harness/analysis/diagnosis/outages.hpp"
@@ -66,7 +65,7 @@ class accountant {
       if (named.size() == most_named || c.ns < named_wait_share * account_.waited_ns) break;
       if (named.empty() || is_defect(c) || is_most(c.ns, named.front().ns)) named.push_back(c);
     }
-    const bool was_interrupted = begins_with_interruption(account_);
+    const bool was_interrupted = account_.begins_with_interruption();
     if (!was_interrupted) std::ranges::stable_partition(named, is_defect);
     // It limits the load whatever else does.
     if (const auto key = find_overloaded_key(r_);
@@ -82,7 +81,6 @@ class accountant {
   }
 
  private:
-  double sum_of(series s) const { return static_cast<double>(r_.totals[s].sum_ns()); }
   bool has(finding_type t) const { return has_finding(r_.verdict.reasons, t); }
 
   void book(cause c, double ns) {
@@ -109,6 +107,12 @@ class accountant {
   // The clients' own calls, and those of others that they waited behind.
   double take_calls(double ns = HUGE_VAL) {
     return take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls}, ns);
+  }
+
+  // A stall of the servers also keeps the pool's connections busy.
+  double take_calls_and_pool(double ns) {
+    return take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
+                     ns);
   }
 
   // A stalled attempt also seems to wait behind the clients that hold its key meanwhile.
@@ -144,11 +148,12 @@ class accountant {
     if (const noise::range& range = r_.verdict.range; stalled > 0 && !was_stopped(r_) &&
                                                       !has(finding_type::starved) &&
                                                       !has(finding_type::generator_cpu)) {
-      const double late_ns = has_harmful_faults(r_.job) ? 0 : sum_of(series::timer_lag);
+      const double late_ns = has_harmful_faults(r_.job) ? 0 : r_.sum_ns(series::timer_lag);
       const double backlog_ns = late_ns * range.backlog_ns / std::max(1.0, range.stalls_ns);
       // Clients that hardly wait are limited by their own holds, on a quiet host too.
-      const bool mostly_holds = !r_.job.arrives_by_rate() &&
-                                late_ns + left_.total() < negligible_share * sum_of(series::hold);
+      const bool mostly_holds =
+          !r_.job.arrives_by_rate() &&
+          late_ns + left_.total() < negligible_share * r_.sum_ns(series::hold);
       const double ns = late_ns + take_any((stalled * left_.total()) + backlog_ns);
       // Otherwise the stalls reached only the tail, and the rest of the time shows the lock.
       if ((range.changes_answer && !mostly_holds) || r_.verdict.saturated) {
@@ -156,9 +161,7 @@ class accountant {
       }
     }
     if (const auto stall = find_server_stall(r_, waits_)) {
-      book(stall->why,
-           take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
-                     stall->why.ns));
+      book(stall->why, take_calls_and_pool(stall->why.ns));
       is_gap_explained_ =
           clear_factor * stall->each_ns >= static_cast<double>(r_.found.longest_gap_ns);
     }
@@ -223,8 +226,7 @@ class accountant {
     } else if (const auto stall = find_cluster_stall(r_);
                stall && !is_explained && !is_gap_explained_ && !is_behind_dead) {
       double ns = take_held_in_stall(stall->ns);
-      ns += take_from({&left_.behind_releases, &left_.in_handoffs, &left_.in_calls, &left_.in_pool},
-                      stall->ns - ns);
+      ns += take_calls_and_pool(stall->ns - ns);
       book(*stall, ns + take_any(stall->ns - ns));
     }
     const bool may_starve = waits_.pool_share() < notable_queue_share && !is_behind_dead;
@@ -290,7 +292,8 @@ class accountant {
                   resource::load_generator};
     }
     if (cpu)
-      return book(*cpu, sum_of(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
+      return book(*cpu,
+                  r_.sum_ns(series::timer_lag) + take_from({&left_.in_calls, &left_.in_pool}));
     book_pauses();
     if (!slow) return;
     if (queues_for_keys_) {
@@ -309,7 +312,7 @@ class accountant {
             most_slices_for_a_core * noise::time_slice_ns ||
         r_.found.longest_gap_ns >= check::least_unserved_ns)
       book_pauses();
-    if (!is_most(sum_of(series::release), sum_of(series::hold)) || mostly_thinks(r_, waits_))
+    if (!is_most(r_.sum_ns(series::release), r_.sum_ns(series::hold)) || mostly_thinks(r_, waits_))
       return;
     book(starved_machine(r_), r_.job.rtt == duration{} ? take_any() : take_calls());
   }
@@ -333,26 +336,22 @@ class accountant {
     const std::uint64_t size = r_.job.connections.pool_size;
     const waits::split all = r_.found.waits.all();
     const double with_connection_ns = all[waits::part::held] + all[waits::part::releasing];
-    const double turn_ns = (sum_of(series::hold) + sum_of(series::release)) /
+    const double turn_ns = (r_.sum_ns(series::hold) + r_.sum_ns(series::release)) /
                            static_cast<double>(std::max<std::uint64_t>(1, r_.totals.counts.due()));
     const std::vector<config::key_load> keys = config::key_loads_of(r_.job);
     const double planned = keys.empty() || !r_.job.trace_file.empty()
                                ? 0
                                : r_.tps() * keys[0].held_s / std::max(1U, r_.holders);
-    const bool is_key_full = with_connection_ns > notable_queue_share * sum_of(series::hold) &&
+    const bool is_key_full = with_connection_ns > notable_queue_share * r_.sum_ns(series::hold) &&
                              key_utilization(r_) > 0 &&
                              std::max(planned, busiest_key_share(r_, turn_ns)) >= full_key_share;
     const bool is_full_of_waiters =
         r_.lock_has.has(feature::server_wait) &&
-        (with_connection_ns > sum_of(series::hold) + all[waits::part::free] || is_key_full);
+        (with_connection_ns > r_.sum_ns(series::hold) + all[waits::part::free] || is_key_full);
     const std::string key = waits_.hottest_key();
     book(is_full_of_waiters
-             ? cause{cause_kind::hot_key,
-                     msg<"bottleneck_waiters_in_pool">(key.empty() ? "busy keys" : key, size),
-                     resource::keys}
-             : cause{cause_kind::pool,
-                     msg<"bottleneck_pool">(arg::share(waits_.profile_share_in_pool()), size),
-                     resource::pool},
+             ? key_cause(msg<"bottleneck_waiters_in_pool">(key.empty() ? "busy keys" : key, size))
+             : waits_.small_pool(),
          take_from({&left_.in_pool}));
   }
 
@@ -363,9 +362,8 @@ class accountant {
                              r_.found.waits.all().share(waits::part::held) >= negligible_share)) {
       book_on_keys(waits_.hot_key(), take_from(for_keys));
     } else if (are_keys_full) {
-      book({cause_kind::hot_key, msg<"bottleneck_full_keys">(arg::share(key_utilization(r_))),
-            resource::keys},
-           sum_of(series::hold) + take_from(for_keys));
+      book(key_cause(msg<"bottleneck_full_keys">(arg::share(key_utilization(r_)))),
+           r_.sum_ns(series::hold) + take_from(for_keys));
     }
     // Any other backlog is a consequence of the causes above.
     const auto interrupts = [this](const cause& c) {
@@ -385,15 +383,6 @@ class accountant {
   bool is_gap_explained_ = false;
   bool are_pauses_booked_ = false;
 };
-
-// Such runs have no steady state whose time could be divided.
-std::optional<cause> cause_without_account(const result& r) {
-  if (r.totals.counts.answered() > 0) {
-    return find_deadlocks(r, 0).value_or(
-        cause{cause_kind::unknown, msg<"bottleneck_burst_with_fault">()});
-  }
-  return find_deadlocks(r, 0);
-}
 
 // No wait was measured, so only the job's arithmetic can name a limit.
 std::vector<cause> causes_of_warmup_backlog(const result& r) {
@@ -433,8 +422,11 @@ time_account account_for_time(const result& r) {
     account.named.push_back(stop_of(r));
   } else if (served_only_warmup(r)) {
     account.named = causes_of_warmup_backlog(r);
-  } else if (const std::optional<cause> found = cause_without_account(r)) {
-    account.named.push_back(*found);
+  } else if (const std::optional<cause> deadlocks = find_deadlocks(r, 0)) {
+    account.named.push_back(*deadlocks);
+  } else if (r.totals.counts.answered() > 0) {
+    // A burst with a fault has no steady state whose time could be divided.
+    account.named.push_back({cause_kind::unknown, msg<"bottleneck_burst_with_fault">()});
   }
   return account;
 }

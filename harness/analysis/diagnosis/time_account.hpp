@@ -24,6 +24,14 @@ struct time_account {
   std::vector<cause> named;
 
   resource limit() const { return named.empty() ? resource::outage : named.front().limit; }
+  // Stops, stalls and outages hold up all attempts. The backlog and the queues after them are their
+  // effects, and no causes.
+  bool begins_with_stop() const {
+    return !named.empty() && named.front().advice.is(finding_type::freeze);
+  }
+  bool begins_with_interruption() const {
+    return begins_with_stop() || (!named.empty() && limit() >= resource::stalls);
+  }
 };
 
 // REQUIRES: the run's noise has been judged.

@@ -17,18 +17,10 @@ using waits::part;
 
 constexpr auto slow_call_ns = static_cast<double>(run::slow_call.count());
 
-double sum_ns(const result& r, series s) {
-  return static_cast<double>(r.totals[s].sum_ns());
-}
-
-double median_ns(const result& r, series s) {
-  return r.totals[s].empty() ? 0 : static_cast<double>(r.totals[s].value_at_quantile(0.5));
-}
-
 // A single client is always alone. Otherwise the lock probe has timed the call.
 std::optional<double> lone_ns(const result& r, series s,
                               std::optional<duration> probe_finding::* probed) {
-  if (r.job.clients_in_all() == 1 && !r.totals[s].empty()) return median_ns(r, s);
+  if (r.job.clients_in_all() == 1 && !r.totals[s].empty()) return r.median_ns(s);
   const std::optional<duration> time = r.probe ? (*r.probe).*probed : std::nullopt;
   if (!time) return std::nullopt;
   // The probe may have timed a client that was still cold. Load does not make a call faster.
@@ -40,13 +32,11 @@ std::optional<double> lone_ns(const result& r, series s,
 // A key also stays free after a crash, a release that had no effect, or if its waiter's node
 // stalls.
 bool releases_free_their_keys(const result& r) {
-  const tally& n = r.totals.counts;
   const auto has_stalled = [](const auto& visit) { return visit.second.calls.silent_ns > 0; };
   const bool has_stalled_node =
       r.totals.nodes.size() > 1 && std::ranges::any_of(r.totals.visits, has_stalled);
   return !has_harmful_faults(r.job) && !has_stalled_node && r.found.orphaned == 0 &&
-         r.progress.state() == progress_state::ok &&
-         n[counter::release_doubt] + n[counter::release_unavailable] == 0;
+         r.progress.state() == progress_state::ok && r.totals.counts.failed_releases() == 0;
 }
 
 // An operation of a mix that keeps other operations waiting, far more than its share of the
@@ -64,8 +54,7 @@ std::optional<message> long_operation(const result& r) {
   };
   for (std::size_t n = 0; n < std::min(totals.size(), mix.size()); ++n) {
     const double of_waits = held_ns[n] / all_ns;
-    const double of_attempts =
-        static_cast<double>(totals[n].counts.attempts()) / static_cast<double>(r.attempts());
+    const double of_attempts = quotient(totals[n].counts.attempts(), r.attempts());
     if (of_waits < long_operation_share || of_waits < clear_factor * of_attempts) continue;
     double others_ns = 0;
     for (std::size_t other = 0; other < std::min(totals.size(), mix.size()); ++other) {
@@ -99,8 +88,7 @@ double busiest_key_share(const result& r, double turn_ns) {
   if (r.holders == 0 || r.window_ns <= 0 ||
       (r.found.waits.contended <= 0 && r.rows.place != row_place::only_rows))
     return 0;
-  double attempts =
-      static_cast<double>(r.totals.counts.due()) / static_cast<double>(r.job.key_count());
+  double attempts = quotient(r.totals.counts.due(), r.job.key_count());
   for (const waits::key_wait& key : r.found.waits.keys)
     attempts = std::max(attempts, static_cast<double>(key.attempts));
   return attempts * turn_ns / r.holders / static_cast<double>(r.window_ns);
@@ -112,16 +100,16 @@ wait_analysis::wait_analysis(const result& r)
   const bool is_sampled = r.found.coverage.is_partial() && sums_.attempts > 0;
   scale_ = is_sampled ? static_cast<double>(r.attempts()) / sums_.attempts : 1;
   wait_ns_ = sums_[part::held] + sums_[part::releasing] + sums_[part::free];
-  const double backlog_ns = sum_ns(r, series::queue_lag) + sum_ns(r, series::timer_lag);
+  const double backlog_ns = r.sum_ns(series::queue_lag) + r.sum_ns(series::timer_lag);
   const double acquires_ns =
-      std::max((scale_ * sums_.total_ns()) - backlog_ns, sum_ns(r, series::service));
-  busy_ns_ = std::max(1.0, acquires_ns + sum_ns(r, series::hold) + sum_ns(r, series::release));
+      std::max((scale_ * sums_.total_ns()) - backlog_ns, r.sum_ns(series::service));
+  busy_ns_ = std::max(1.0, acquires_ns + r.sum_ns(series::hold) + r.sum_ns(series::release));
 
   const double uncontended = sums_.attempts + profile_.further_keys - profile_.contended;
   loaded_acquire_ns_ =
       uncontended >= enough_attempts || (uncontended > 0 && profile_.contended == 0)
           ? (sums_[part::free] - profile_.handoff_ns) / uncontended
-          : median_ns(r, series::release);
+          : r.median_ns(series::release);
   if (r.lock_has.has(feature::optimistic) && profile_.contended > 0) return;
   lone_acquire_ns_ = lone_ns(r, series::service, &probe_finding::lone_acquire);
   lone_release_ns_ = lone_ns(r, series::release, &probe_finding::lone_release);
@@ -136,8 +124,8 @@ waited_times wait_analysis::times() const {
   waited_times t{
       scale_ * (sums_[part::held] + profile_.blocked_in_pool_ns), scale_ * sums_[part::releasing],
       scale_ * idle_handoff_ns(),
-      std::max(0.0, sum_ns(r_, series::pool_wait) - (scale_ * profile_.blocked_in_pool_ns))};
-  t.in_calls = std::max(0.0, busy_ns_ - sum_ns(r_, series::hold) - t.total());
+      std::max(0.0, r_.sum_ns(series::pool_wait) - (scale_ * profile_.blocked_in_pool_ns))};
+  t.in_calls = std::max(0.0, busy_ns_ - r_.sum_ns(series::hold) - t.total());
   return t;
 }
 
@@ -151,8 +139,8 @@ waits::split wait_analysis::slower_than(double ns) const {
 
 // Most calls are fast, but some take far longer, although nobody has their key.
 std::optional<cause> wait_analysis::stalled_calls() const {
-  const double usual_ns = std::max(lone_acquire_ns_.value_or(0), median_ns(r_, series::release));
-  const double acquire_ns = contended_share() < most_share ? median_ns(r_, series::service) : 0;
+  const double usual_ns = std::max(lone_acquire_ns_.value_or(0), r_.median_ns(series::release));
+  const double acquire_ns = contended_share() < most_share ? r_.median_ns(series::service) : 0;
   const double threshold_ns =
       std::max(slow_tail_ns / most_share, slow_tail_factor * std::max(usual_ns, acquire_ns));
   const waits::split slow = slower_than(threshold_ns);
@@ -197,18 +185,20 @@ double wait_analysis::profile_share_behind_holders() const {
   return sums_.share(part::held) + sums_.share(part::releasing);
 }
 
-double wait_analysis::profile_share_in_pool() const {
-  const double ns = (scale_ * sums_[part::queued]) - sum_ns(r_, series::queue_lag) -
-                    sum_ns(r_, series::timer_lag);
-  return std::max(0.0, ns) / std::max(1.0, scale_ * sums_.total_ns());
+cause wait_analysis::small_pool() const {
+  const double ns =
+      (scale_ * sums_[part::queued]) - r_.sum_ns(series::queue_lag) - r_.sum_ns(series::timer_lag);
+  const arg::share share(std::max(0.0, ns) / std::max(1.0, scale_ * sums_.total_ns()));
+  return {cause_kind::pool, msg<"bottleneck_pool">(share, r_.job.connections.pool_size),
+          resource::pool};
 }
 
 double wait_analysis::pool_share() const {
-  return std::min(1.0, sum_ns(r_, series::pool_wait) / busy_ns_);
+  return std::min(1.0, r_.sum_ns(series::pool_wait) / busy_ns_);
 }
 
 double wait_analysis::call_share() const {
-  return 1 - (sum_ns(r_, series::hold) / busy_ns_);
+  return 1 - (r_.sum_ns(series::hold) / busy_ns_);
 }
 
 std::optional<cause> wait_analysis::hidden_pool() const {
@@ -242,7 +232,7 @@ std::optional<cause> wait_analysis::late_wake_up() const {
   // no lone call was timed, even the fastest acquire may have waited.
   const auto fastest_ns = static_cast<double>(r_.totals[series::service].min_ns());
   const double call_ns = std::max(lone_acquire_ns_ ? std::max(*lone_acquire_ns_, fastest_ns) : 0,
-                                  median_ns(r_, series::release));
+                                  r_.median_ns(series::release));
   // Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
   const double first_tries = static_cast<double>(r_.attempts()) + (scale_ * profile_.further_keys);
   const double retries = static_cast<double>(r_.totals.counts[counter::tries]) - first_tries;
@@ -287,17 +277,17 @@ std::optional<cause> wait_analysis::slow_call() const {
   };
   const double free_ns = sums_[part::free] / (sums_.attempts + profile_.further_keys -
                                               profile_.contended + profile_.handoffs);
-  const double release_ns = median_ns(r_, series::release);
+  const double release_ns = r_.median_ns(series::release);
   const arg::ns acquire(*lone_acquire_ns_), release(*lone_release_ns_);
   // A waiter's acquire overlaps the holder's release, so little of it may be `free`.
   const double acquire_ns =
-      std::max(free_ns, std::min(*lone_acquire_ns_, median_ns(r_, series::service)));
+      std::max(free_ns, std::min(*lone_acquire_ns_, r_.median_ns(series::service)));
   if (explains(*lone_acquire_ns_, acquire_ns) &&
       clear_factor * *lone_acquire_ns_ >= *lone_release_ns_) {
     return cause{cause_kind::slow_acquire, msg<"bottleneck_slow_acquire">(acquire, release),
                  resource::clients};
   }
-  if (explains(*lone_release_ns_, release_ns) && release_ns >= median_ns(r_, series::hold) &&
+  if (explains(*lone_release_ns_, release_ns) && release_ns >= r_.median_ns(series::hold) &&
       release_ns >= free_ns) {
     return cause{cause_kind::slow_release, msg<"bottleneck_slow_release">(release, acquire),
                  resource::clients};
@@ -322,10 +312,10 @@ std::string wait_analysis::hottest_key() const {
 std::optional<cause> wait_analysis::key_and_pool() const {
   if (!r_.job.connections.is_pool() ||
       !is_negligible(sums_[part::held], profile_.blocked_in_pool_ns) ||
-      !is_negligible(scale_ * sums_[part::held], sum_ns(r_, series::hold)))
+      !is_negligible(scale_ * sums_[part::held], r_.sum_ns(series::hold)))
     return std::nullopt;
   const std::uint64_t connections = r_.job.connections.pool_size * r_.job.instances;
-  return cause{cause_kind::hot_key, msg<"bottleneck_key_and_pool">(connections), resource::keys};
+  return key_cause(msg<"bottleneck_key_and_pool">(connections));
 }
 
 cause wait_analysis::hot_key() const {
@@ -339,27 +329,23 @@ cause wait_analysis::hot_key() const {
       r_.progress.suspects > 0 && !is_most(blocked_ns(), sums_[part::free])) {
     return {cause_kind::unknown, msg<"bottleneck_timed_out_on_free_keys">()};
   }
-  if (auto blamed = long_operation(r_))
-    return {cause_kind::hot_key, std::move(*blamed), resource::keys};
+  if (auto blamed = long_operation(r_)) return key_cause(std::move(*blamed));
   const std::string key = hottest_key();
   const stats::histogram& holds = r_.totals[series::hold];
   const auto& writes = r_.totals.writes.calls;
-  const double turn_ns = (holds.empty() ? 0 : holds.mean_ns()) + median_ns(r_, series::release);
-  const double own_ns = turn_ns - median_ns(r_, series::release) - (writes ? writes->mean_ns() : 0);
+  const double turn_ns = (holds.empty() ? 0 : holds.mean_ns()) + r_.median_ns(series::release);
+  const double own_ns = turn_ns - r_.median_ns(series::release) - (writes ? writes->mean_ns() : 0);
   // Waiters with a fixed delay come back in step, however early the key is free.
   const bool is_in_step = !r_.lock_has.has(feature::server_wait) && r_.job.burst > 0 &&
                           r_.job.retry.kind == config::retry_policy::shape::fixed &&
                           is_most(r_.job.retry.least.count(), turn_ns);
   if (own_ns < notable_queue_share * turn_ns || is_in_step) {
-    return {cause_kind::hot_key,
-            msg<"bottleneck_hot_key_calls">(arg::share(profile_share_behind_holders()),
-                                            key.empty() ? "busy keys" : key),
-            resource::keys};
+    return key_cause(msg<"bottleneck_hot_key_calls">(arg::share(profile_share_behind_holders()),
+                                                     key.empty() ? "busy keys" : key));
   }
   const arg::share held(sums_.share(part::held));
-  return {cause_kind::hot_key,
-          key.empty() ? msg<"bottleneck_hot_keys">(held) : msg<"bottleneck_hot_key">(held, key),
-          resource::keys};
+  return key_cause(key.empty() ? msg<"bottleneck_hot_keys">(held)
+                               : msg<"bottleneck_hot_key">(held, key));
 }
 
 }  // namespace lockmark::run

@@ -49,9 +49,8 @@ class wait_analysis {
   double call_share() const;
   // Of the attempts, those that met a holder.
   double contended_share() const;
-  // Parts of the wait profile, which is the only division of the time that a sentence quotes.
+  // A part of the wait profile, which is the only division of the time that a sentence quotes.
   double profile_share_behind_holders() const;
-  double profile_share_in_pool() const;
   // Empty unless most of the time behind holders was for one key.
   std::string hottest_key() const;
 
@@ -69,6 +68,8 @@ class wait_analysis {
   // REQUIRES: key_share() > 0.
   cause hot_key() const;
   std::optional<cause> key_and_pool() const;
+  // REQUIRES: clients waited for a pooled connection.
+  cause small_pool() const;
 
  private:
   double blocked_ns() const;

@@ -1,6 +1,7 @@
 #include "harness/analysis/verdict/ledger.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace lockmark::verdicts {
 namespace {
@@ -10,7 +11,7 @@ int precedence(const obligation& o) {
   const bool one_proof_is_enough = o.of == kind::exclusion || o.of == kind::lock_probe;
   if (o.is == state::refuted) return 5;
   if (o.is == state::proven) return one_proof_is_enough ? 4 : 0;
-  return o.why == message("") ? 1 : o.is_note() ? 2 : 3;
+  return o.has_no_reason() ? 1 : o.is_note() ? 2 : 3;
 }
 
 }  // namespace
@@ -57,14 +58,11 @@ void ledger::add_missing(const ledger& plan) {
 }
 
 ledger ledger::only(std::initializer_list<kind> kinds) const {
-  return where([kinds](const obligation& o) { return std::ranges::count(kinds, o.of) > 0; });
+  return where([kinds](const obligation& o) { return std::ranges::contains(kinds, o.of); });
 }
 
 std::vector<obligation> ledger::all() const {
-  std::vector<obligation> list;
-  list.reserve(all_.size());
-  for (const auto& entry : all_) list.push_back(entry.second);
-  return list;
+  return std::ranges::to<std::vector>(std::views::values(all_));
 }
 
 const obligation* ledger::find(kind of, state is) const {
@@ -75,7 +73,7 @@ const obligation* ledger::find(kind of, state is) const {
 }
 
 ledger ledger_of_error(const std::string& error) {
-  const bool is_other_code = error.find(other_code_mark) != std::string::npos;
+  const bool is_other_code = error.contains(other_code_mark);
   ledger failed;
   failed.refute(is_other_code ? kind::same_code : kind::completed, error, "unmeasured");
   return failed;

@@ -50,6 +50,7 @@ struct obligation {
   message why{""};      // empty if nothing has been observed yet
   std::string cause{};  // one word for programs, such as "server_lost"; may be empty
 
+  bool has_no_reason() const { return why == message(""); }
   // Unknown, but nothing that the user could act on, so it does not lower the grade.
   bool is_note() const { return is == state::unknown && cause == no_contention; }
 };

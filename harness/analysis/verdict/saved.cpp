@@ -25,7 +25,7 @@ std::vector<stored::obligation> obligation_records(const ledger& all) {
     records.push_back({.kind = std::string(name_of(o.of)),
                        .subject = subject,
                        .state = std::string(name_of(o.is)),
-                       .text = o.why == message("") ? "" : sentence_of(o),
+                       .text = o.has_no_reason() ? "" : sentence_of(o),
                        .cause = o.cause,
                        .observations = o.observations});
   }

@@ -58,10 +58,6 @@ const consequence& consequence_of(const obligation& o) {
   return o.is == state::refuted ? rule.if_refuted : rule.if_unknown;
 }
 
-bool has_no_reason(const obligation& o) {
-  return o.why == message("");
-}
-
 // A reservation about the job or the machine, which must not hide one about the lock.
 bool is_routine(const obligation& o) {
   if (grade_of(o) != grade::qualified || o.of == kind::progress) return false;
@@ -100,7 +96,7 @@ grade grade_of(const obligation& o) {
 
 std::string sentence_of(const obligation& o, language in) {
   std::string text = text_of(o.why, in);
-  if (has_no_reason(o)) text = text_of(msg<"verdict_not_shown">(name_of(o.of)), in);
+  if (o.has_no_reason()) text = text_of(msg<"verdict_not_shown">(name_of(o.of)), in);
   if (is_untested(o.why.type())) text = text_of(msg<"verdict_exclusion_was">(text), in);
   // The text about a limit may quote it, with or without its option.
   const bool is_limit = o.subject.starts_with("--");
@@ -180,12 +176,13 @@ verdict conclude(ledger obligations) {
     // "INVALID" says more than "UNDECIDED", unless the lock stopped granting.
     const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown &&
                          !o.why.is(finding_type::stopped_granting);
-    return std::tuple(grade_of(o), has_no_reason(o), is_open, is_routine(o));
+    return std::tuple(grade_of(o), o.has_no_reason(), is_open, is_routine(o));
   });
   if (!v.findings_.empty()) {
     // Obligations that were never reached follow from the deciding one, and add nothing to it.
-    const auto rest = std::remove_if(v.findings_.begin() + 1, v.findings_.end(), has_no_reason);
-    v.findings_.erase(rest, v.findings_.end());
+    const auto rest = std::ranges::remove_if(v.findings_.begin() + 1, v.findings_.end(),
+                                             &obligation::has_no_reason);
+    v.findings_.erase(rest.begin(), rest.end());
   }
   v.grade_ = v.findings_.empty() ? grade::pass : grade_of(v.findings_[0]);
   v.obligations_ = std::move(obligations);
