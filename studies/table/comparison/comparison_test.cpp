@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/messages/catalog_safety.hpp"
+#include "harness/output/sheet/selection.hpp"
 #include "harness/output/testing/sample_rows.hpp"
 #include "studies/table/testing/rendered_rows.hpp"
 
@@ -36,7 +37,7 @@ comparison two_locks() {
 }
 
 sheet sheet_of(const comparison& c, language in, medium shown = medium::text) {
-  return filled_sheet(output_of(c, in, false), shown);
+  return selected(filled_sheet(output_of(c, in, false), shown), shown);
 }
 
 const sheet_table& table_in(const sheet& s) {
