@@ -14,7 +14,7 @@ lockmark_library(lm_capacity OPTIMIZE Og
     answer/words.cpp measure/study.cpp measure/study_advice.cpp measure/study_budget.cpp
     measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp
     measure/study_sweep.cpp report/saved_study.cpp report/prometheus.cpp report/report_chart.cpp
-    report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp
+    report/report_comparison.cpp report/study_record.cpp report/report_ledger.cpp
     report/report_brief.cpp report/report_output.cpp report/report_pages.cpp
     report/report_summary.cpp
   USES lm_capacity_search lm_runner)

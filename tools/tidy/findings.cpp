@@ -41,7 +41,7 @@ std::vector<finding_rule> finding_rules() {
        // These make the bottleneck, or show it.
        {"harness/analysis/bottleneck.", "harness/analysis/result.hpp",
         "harness/analysis/saving/verdict_sections.cpp", "studies/audit/slow_requests.cpp",
-        "studies/capacity/report/report_json.cpp", "studies/capacity/report/report_summary.cpp"},
+        "studies/capacity/report/study_record.cpp", "studies/capacity/report/report_summary.cpp"},
        "reads the bottleneck, which is advice; decide by the evidence instead"},
   };
 }

@@ -18,6 +18,8 @@ obligation saved_obligation(const stored::obligation& entry) {
   return o;
 }
 
+}  // namespace
+
 std::vector<stored::obligation> obligation_records(const ledger& all) {
   std::vector<stored::obligation> records;
   for (obligation o : all.all()) {
@@ -32,17 +34,11 @@ std::vector<stored::obligation> obligation_records(const ledger& all) {
   return records;
 }
 
-}  // namespace
-
 stored::conclusion_section conclusion_record(const verdict& v) {
   return {.grade = std::string(name_of(v.is())),
           .exit_status = v.exit_status(),
           .headline = v.headline(),
           .obligations = obligation_records(v.obligations())};
-}
-
-nlohmann::ordered_json obligations_json(const ledger& all) {
-  return stored::encode(obligation_records(all));
 }
 
 nlohmann::ordered_json conclusion_json(const verdict& v) {

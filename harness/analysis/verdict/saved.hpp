@@ -2,6 +2,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <vector>
 
 #include "harness/analysis/stored/run_record.hpp"
 #include "harness/analysis/verdict/verdict.hpp"
@@ -12,7 +13,7 @@ stored::conclusion_section conclusion_record(const verdict& v);
 nlohmann::ordered_json conclusion_json(const verdict& v);
 
 // Its member `obligations`.
-nlohmann::ordered_json obligations_json(const ledger& all);
+std::vector<stored::obligation> obligation_records(const ledger& all);
 
 // The obligations in what conclusion_json() wrote. A kind that only a later version knows counts as
 // an unknown `completed`.

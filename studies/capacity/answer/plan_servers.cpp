@@ -44,7 +44,7 @@ plan_line shards_line(const findings& f, const deployment& d) {
         : d.split_missed ? ". This was not enough in a test."
                          : ". This number is calculated.");
   }
-  return {"shards of the lock",
+  return {shards_line_name,
           std::to_string(d.shards),
           count_range(least, d.shards),
           why,
@@ -68,7 +68,7 @@ std::string unknown_servers_text(const deployment& d) {
 }
 
 plan_line servers_line(const findings& f, const deployment& d) {
-  plan_line line{"servers like this one",   "unknown", "", unknown_servers_text(d),
+  plan_line line{servers_line_name,         "unknown", "", unknown_servers_text(d),
                  runs_of(*d.server_search), {}};
   line.data = {{"servers", nullptr},
                {"servers_low", nullptr},
@@ -129,7 +129,7 @@ plan_line test_line(const advice_test& test) {
 // From the run at full load, which is the closest to a server that is used as planned.
 plan_line cost_line(const full_load& full) {
   const cycle_cost& cost = full.cost;
-  return {"server CPU per cycle",
+  return {cost_line_name,
           cost.ns ? fmt::format("{} at {}", seconds_text(*cost.ns / 1e9),
                                 per_second_text(cost.cycles_per_s))
                   : "unknown",

@@ -234,7 +234,7 @@ TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
   s.sweeps = false;
   s.wanted_per_s = 50'000;
   conduct(s);
-  const auto j = to_json(found_);
+  const auto j = study_json(found_, {});
   EXPECT_EQ(j["answer"]["verdict"], "NO");
   EXPECT_EQ(j["limited_by"], "key");
   EXPECT_EQ(j["server_search"]["limited_by"], "server");
@@ -245,7 +245,7 @@ TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
   s.wanted_per_s = 50;
   conduct(s);
   EXPECT_FALSE(found_.server_search);
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "YES");
 }
 
 TEST_F(a_study, tests_the_split_that_it_recommends) {
@@ -273,7 +273,7 @@ TEST_F(a_slow_server, answers_several_rates_with_one_search) {
               AllOf(HasSubstr("| 50.0/s | YES | 1 | 1 |"),
                     testing::ContainsRegex(R"(500/s \| NO \| 1 \| (about|at most) [3-6] )")));
   EXPECT_THAT(shown_as("csv", found_), HasSubstr("\ngrowth,"));
-  EXPECT_EQ(to_json(found_)["growth"].back()["answer"], to_json(found_)["answer"]);
+  EXPECT_EQ(study_json(found_, {})["growth"].back()["answer"], study_json(found_, {})["answer"]);
 }
 
 // The simulated server sustains the objective up to 177/s, and the search stops short of that.
@@ -296,7 +296,7 @@ TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fa
   simulation_.drops_above_per_s = 100;
   conduct(s);
   EXPECT_EQ(found_.search.confirmed_per_s(), 30) << shown_as("md", found_);
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "YES");
 }
 
 // The stalls make 2 % of the requests late at any rate.
@@ -306,7 +306,7 @@ TEST_F(a_study, gives_no_yes_if_the_wanted_rate_fails_at_the_end) {
   s.wanted_per_s = 30;
   simulation_.drops_from_tick = 11'300;
   conduct(s);
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "UNKNOWN") << shown_as("md", found_);
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "UNKNOWN") << shown_as("md", found_);
 }
 
 TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
@@ -317,7 +317,7 @@ TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
   config::job job = open_job();
   for (job.seed = 100; job.seed < 600; job.seed += 100) {
     conduct(s, job);
-    EXPECT_NE(to_json(found_)["answer"]["verdict"], "YES") << job.seed;
+    EXPECT_NE(study_json(found_, {})["answer"]["verdict"], "YES") << job.seed;
     for (const probed& step : found_.search.probes)
       EXPECT_EQ(step.runs, found_.search.probes[0].runs);
   }
@@ -367,22 +367,22 @@ TEST_F(a_study, says_no_if_slow_handoffs_overload_a_key_with_a_small_share) {
   simulation_.handoff_s = 0.096;
   simulation_.release_ns = 96'000'000;
   conduct(s, job);
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO") << shown_as("text", found_);
-  EXPECT_EQ(to_json(found_)["answer"]["cause"], "key");
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "NO") << shown_as("text", found_);
+  EXPECT_EQ(study_json(found_, {})["answer"]["cause"], "key");
   EXPECT_NEAR(found_.search.limit().value_or(rate_interval{}).high, 500, 10);
   EXPECT_EQ(line(found_, "shards of the lock").value, "2");
 
   // A release that returns late does not block the key.
   simulation_.handoff_s = 0.001;
   conduct(s, job);
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES") << shown_as("text", found_);
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "YES") << shown_as("text", found_);
 }
 
 TEST_F(a_study, needs_no_samples_for_an_answer_that_the_keys_decide) {
   settings s = usual("p99.999<50ms");
   s.wanted_per_s = 1000;
   EXPECT_EQ(why_not(s), "");
-  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO");
+  EXPECT_EQ(study_json(found_, {})["answer"]["verdict"], "NO");
 }
 
 TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {
@@ -390,7 +390,7 @@ TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {
   found_.what.holders = 10;
   all.find_rate();
   all.plan();
-  EXPECT_TRUE(to_json(found_)["basics"]["bound_per_s"].is_null());
+  EXPECT_TRUE(study_json(found_, {})["basics"]["bound_per_s"].is_null());
   EXPECT_TRUE(found_.model.empty());
   EXPECT_THAT(shown_as("md", found_),
               AllOf(HasSubstr("| lease |"), testing::Not(HasSubstr("after a crash"))));
@@ -474,10 +474,10 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
   EXPECT_THAT(report::render(result, "html"),
               AllOf(HasSubstr(">&gt; "), testing::Not(HasSubstr("&amp;"))));
 
-  auto old = to_json(found_);
+  auto old = study_json(found_, {});
   old["capacity_schema_version"] = "1.0";
   for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace",
-                           "limit_per_s", "answer", "workload", "conclusion"})
+                           "limit_per_s", "answer", "workload", "conclusion", "name", "lock_failure", "started_utc", "lock_checks"})
     old.erase(name);
   const report::output read = read_output(old.dump(), "", {run});
   EXPECT_EQ(report::render(read, "json"), old.dump());
@@ -496,7 +496,7 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
                           HasSubstr("| wanted rate |"), HasSubstr("| headroom |"),
                           HasSubstr("<summary>Basic measurements"), HasSubstr("<summary>Search"),
                           HasSubstr("M/G/1"), HasSubstr("serves its waiters in order")));
-  const auto j = to_json(found_);
+  const auto j = study_json(found_, {});
   EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(),
                    found_.search.confirmed_per_s().value_or(0));
   EXPECT_EQ(j.at("probes").size(), found_.search.probes.size());
@@ -555,11 +555,11 @@ TEST_F(a_study, adds_clients_while_they_raise_the_throughput) {
   EXPECT_EQ(clients_used(s), 256U);
   simulation_.most_clients = 100;
   EXPECT_THAT(clients_used(s), AllOf(testing::Ge(80U), testing::Le(100U)));
-  EXPECT_EQ(to_json(found_)["limited_by"], "connections");
+  EXPECT_EQ(study_json(found_, {})["limited_by"], "connections");
   simulation_.most_clients = 10'000;
   s.sizes_clients = false;
   EXPECT_EQ(clients_used(s), 64U);
-  EXPECT_EQ(to_json(found_)["limited_by"], "clients");
+  EXPECT_EQ(study_json(found_, {})["limited_by"], "clients");
 }
 
 TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
@@ -569,7 +569,7 @@ TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
   summary.hottest = {{.name = "<b>|order", .number = 0, .requests = 3000}};
   found_.trace = {.file = "t.csv", .spool = "", .summary = summary, .to_s = 60, .rate_per_s = 50};
   all.find_rate();
-  EXPECT_DOUBLE_EQ(to_json(found_)["trace"]["headroom"]["value"].get<double>(),
+  EXPECT_DOUBLE_EQ(study_json(found_, {})["trace"]["headroom"]["value"].get<double>(),
                    found_.search.confirmed_per_s().value_or(0) / 50);
   EXPECT_THAT(shown_as("text", found_, 100),
               AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order     3,000  100 %")));

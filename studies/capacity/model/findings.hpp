@@ -88,6 +88,10 @@ struct scaling {
   std::vector<std::string> runs;
 };
 
+inline constexpr const char* shards_line_name = "shards of the lock";
+inline constexpr const char* servers_line_name = "servers like this one";
+inline constexpr const char* cost_line_name = "server CPU per cycle";
+
 struct plan_line {
   std::string name;   // "shards of the lock"
   std::string value;  // "4", "250 ms"
@@ -204,6 +208,7 @@ struct lower_rate_plan {
 struct early_end {
   std::string why;
   int exit_status = 0;
+  LOCKMARK_FIELDS(why, exit_status)
 };
 
 struct findings {

@@ -30,6 +30,8 @@ struct slowdown {
   double after_per_s = 0;
   std::string run;
   bool outlasts_run = false;  // that run, with new processes and new data, was slower too
+  LOCKMARK_FIELDS(saved_as("first_service_s", service.first_s),
+                  saved_as("last_service_s", service.last_s), before_per_s, after_per_s, run)
 };
 
 // The service times before and after the lock got much faster.
@@ -48,6 +50,7 @@ struct stall_pattern {
   double length_s = 0;             // the median
   std::optional<double> period_s;  // if there were at least three, at regular intervals
   double lowest_per_s = 0;         // the lowest rate at which one occurred
+  LOCKMARK_FIELDS(count, length_s, period_s)
 };
 
 // The longest kind of stall, without those that an overload or the load generator's host explains.

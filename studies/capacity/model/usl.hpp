@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/fields.hpp"
+
 namespace lockmark::capacity {
 
 struct throughput {
@@ -43,6 +45,7 @@ struct usl_finding {
   double worst_residual = 0;  // largest |measured / fitted - 1| of an N's mean
   struct peak {
     double clients = 0, low = 0, high = 0;
+    LOCKMARK_FIELDS(clients, low, high)
   };
   std::optional<peak> found;
   // "peak at 70 clients (62 to 81)", "no peak observed up to 64 clients", and the reason.

@@ -62,7 +62,7 @@ void add_rates(const saved_search& found, const char* search, family_builder& ou
 }
 
 void add_server_cost(const saved_study& study, family_builder& out) {
-  const auto cost = capacity::line_named(study.plan, capacity::cost_line_name).data;
+  const auto cost = capacity::line_named(study.plan, capacity::cost_line_name).known;
   const double unknown = std::nan("");
   out.gauge("lockmark_capacity_server_cpu_seconds_per_cycle",
             "CPU time of the servers per cycle at full load, or NaN.");
@@ -116,7 +116,7 @@ void add_capacity(const stored::json& capacity_json, family_builder& out) {
   for (std::size_t i = 0; i < count; ++i) {
     const saved_study study = capacity::load_study(listed.is_array() ? listed[i] : capacity_json);
     // A study that has not begun does not know its topology or its client's name yet.
-    if (study.origin.started_utc.empty() && !study.ended_early.exit_status) continue;
+    if (study.origin.started_utc.empty() && !study.ended_early) continue;
     std::string name = study.name + " on " + study.topology;
     if (const int use = ++uses[name]; use > 1) name += fmt::format(" ({})", use);
     add_study(study, name, out);

@@ -15,9 +15,6 @@ namespace lockmark::capacity {
 
 inline constexpr const char* schema_version = "1.8";
 
-// One study, without the fields that study_json() takes from the runs.
-nlohmann::ordered_json to_json(const findings& r);
-
 // `runs` are the runs of the study, which give its date, its versions and the name of its client.
 // They may be empty.
 nlohmann::ordered_json study_json(const findings& r, const std::vector<report::recorded_run>& runs);

@@ -17,7 +17,7 @@ using report::medium;
 
 std::string brief_plan_value(const saved_plan_line& line) {
   std::string value = plan_value(line);
-  const auto& data = line.data;
+  const auto& data = line.known;
   if (!data.measured) return value + " (calculated)";
   if (data.lease_s && data.pause_s) {
     return fmt::format("{} (covers a pause of {})", value, as_time(data.pause_s));
@@ -34,8 +34,8 @@ void add_brief_plan(const saved_study& study, report::sheet& to) {
     if (name == "wanted rate") {
       title += " for " + brief_plan_value(line);
     } else if (name != "server commands per second" && name != "headroom" &&
-               line.data.result.empty() &&
-               (name != cost_line_name || line.data.server_cpu_ns_per_cycle)) {
+               line.known.result.empty() &&
+               (name != cost_line_name || line.known.server_cpu_ns_per_cycle)) {
       rows.push_back({{name}, {brief_plan_value(line)}});
     }
   }
@@ -81,7 +81,7 @@ void add_brief_sweep(const saved_study& study, report::sheet& to) {
 }  // namespace
 
 report::sheet_table growth_table(const saved_study& study) {
-  const bool is_cluster = line_named(study.plan, servers_line_name).data.unit == "cluster";
+  const bool is_cluster = line_named(study.plan, servers_line_name).known.unit == "cluster";
   report::sheet_table table{"",
                             {{"", "wanted rate"},
                              {"", "answer", false},

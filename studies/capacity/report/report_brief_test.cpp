@@ -107,7 +107,7 @@ TEST(capacity_page, has_no_safe_zone_around_a_rate_that_is_in_doubt) {
 }
 
 TEST(capacity_json, has_no_separators_in_the_values_of_its_plan) {
-  EXPECT_EQ(to_json(searched_for(2000)).at("plan").at(0).at("value"), "2000/s");
+  EXPECT_EQ(study_json(searched_for(2000), {}).at("plan").at(0).at("value"), "2000/s");
 }
 
 }  // namespace

@@ -122,9 +122,9 @@ report::sheet_table comparison_table(const study_list& studies) {
     if (!has_question) continue;
     const report::tone shade = report::tone_of(verdicts::conclude(ledger_of(study, studies)));
     cells.insert(cells.begin() + 1, {study.answer.verdict, shade, study.answer.verdict});
-    cells.push_back({report::shown(line_named(study.plan, shards_line_name).data.shards, "-")});
+    cells.push_back({report::shown(line_named(study.plan, shards_line_name).known.shards, "-")});
     const saved_plan_line servers = line_named(study.plan, servers_line_name);
-    const saved_plan_line::values& plan = servers.data;
+    const saved_plan_line::values& plan = servers.known;
     const bool is_bound =
         plan.confirmed_server_per_s && (plan.servers.is_null() || plan.is_upper_bound);
     cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(plan.confirmed_server_per_s)});

@@ -28,10 +28,10 @@ std::string reason_in(const saved_study& study) {
 
 void record_ending(const saved_study& study, verdicts::ledger& to) {
   const auto& early = study.ended_early;
-  if (early.exit_status == 2) {
-    to.refute(verdicts::kind::completed, early.why, "unmeasured");
-  } else if (early.exit_status) {
-    to.leave_open(verdicts::kind::completed, early.why, "inconclusive");
+  if (early && early->exit_status == 2) {
+    to.refute(verdicts::kind::completed, early->why, "unmeasured");
+  } else if (early) {
+    to.leave_open(verdicts::kind::completed, early->why, "inconclusive");
   } else if (study.complete == false) {
     to.leave_open(verdicts::kind::completed, msg<"verdict_unfinished">(), "inconclusive");
   } else {

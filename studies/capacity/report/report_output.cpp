@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <ranges>
 
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/analysis/verdict/saved.hpp"
@@ -38,12 +39,11 @@ std::string name_in_job(const saved_study& study) {
 // A search overloads the lock on purpose.
 bool is_sign_of_overload(const verdicts::obligation& o) {
   return o.why.is(finding_type::few_grants) || o.why.is(finding_type::overload) ||
-
          o.cause == "starvation";
 }
 
 // What the runs show about the lock itself. Their timings are judged step by step instead.
-json lock_checks_of(const std::vector<report::recorded_run>& runs) {
+std::vector<stored::obligation> lock_checks_of(const std::vector<report::recorded_run>& runs) {
   using verdicts::kind;
   verdicts::ledger all;
   for (const report::recorded_run& run : runs) {
@@ -53,31 +53,28 @@ json lock_checks_of(const std::vector<report::recorded_run>& runs) {
                        kind::advisory})
                 .where(std::not_fn(is_sign_of_overload)));
   }
-  return {{"obligations", verdicts::obligations_json(all)}};
+  return verdicts::obligation_records(all);
 }
 
-// Adds the fields that come from the runs, unless the study has them.
-void add_run_fields(const std::vector<report::recorded_run>& runs, json& study) {
-  if (study.contains("name")) return;
-  const saved_study saved = load_study(study);
+// Sets the name, the origin and the failure of the lock.
+void add_run_fields(const std::vector<report::recorded_run>& runs, saved_study& study) {
   std::string name;
   std::vector<report::provenance> origins;
-  study["lock_failure"] = nullptr;
   for (const report::recorded_run& run : runs) {
     const bool is_violated = run.violations() > 0;
     if (is_violated || run.verdict.stuck) {
-      study["lock_failure"] = {{"type", is_violated ? "violation" : "stuck"},
-                               {"message", report::verdict_sentence(run)}};
+      study.lock_failure = {is_violated ? "violation" : "stuck", report::verdict_sentence(run)};
     }
     origins.push_back(report::provenance_of_run(run));
     // A run that ended early may lack the client's label.
     const bool is_labeled = !stored::value_named(run.provenance.server, "client.label").empty();
-    if (run.run.lock == saved.lock && (name.empty() || is_labeled)) {
+    if (run.run.lock == study.lock && (name.empty() || is_labeled)) {
       name = report::name_of_lock(run);
     }
   }
-  study["name"] = name.empty() ? name_in_job(saved) : name;
-  report::set_fields(report::provenance_fields(report::combined(origins)), study);
+  study.name = name.empty() ? name_in_job(study) : name;
+  study.origin = report::combined(origins);
+  study.origin.relayed = false;  // a study reports that in a note
 }
 
 void check_fields(const json& content, const std::string& file) {
@@ -120,13 +117,13 @@ record study_record(const saved_study& study, const char* kind, const record& va
 
 void add_plan_fields(const std::vector<saved_plan_line>& plan, record& to) {
   for (const saved_plan_line& line : plan) {
-    if (line.data.shards.is_number()) to.emplace_back("shards", line.data.shards);
-    if (line.data.server_cpu_ns_per_cycle)
-      to.emplace_back("server_cpu_ns_per_cycle", encode(line.data.server_cpu_ns_per_cycle));
-    if (!line.data.servers.is_number()) continue;
-    to.insert(to.end(), {{"servers", line.data.servers},
-                         {"servers_is_upper_bound", line.data.is_upper_bound},
-                         {"servers_unit", line.data.unit}});
+    if (line.known.shards.is_number()) to.emplace_back("shards", line.known.shards);
+    if (line.known.server_cpu_ns_per_cycle)
+      to.emplace_back("server_cpu_ns_per_cycle", encode(line.known.server_cpu_ns_per_cycle));
+    if (!line.known.servers.is_number()) continue;
+    to.insert(to.end(), {{"servers", line.known.servers},
+                         {"servers_is_upper_bound", line.known.is_upper_bound},
+                         {"servers_unit", line.known.unit}});
   }
 }
 
@@ -215,28 +212,20 @@ std::string single_document(json study, const verdicts::verdict& v) {
   return report::json_document(study);
 }
 
-// `saved` is the document that the studies were read from; empty for new ones.
-report::output studies_output(std::vector<json> content, std::string saved) {
-  const auto studies = std::make_shared<study_list>();
-  for (const json& study : content) studies->push_back(load_study(study));
+// Every format but JSON.
+report::output studies_output(study_list all) {
+  const auto studies = std::make_shared<const study_list>(std::move(all));
   const auto fill = [studies](report::sheet& to) {
     to.conclusion.cover({report::headline_id});
     to.lists_findings = true;
     studies->size() == 1 ? fill_study(studies->front(), to) : fill_comparison(*studies, to);
-  };
-  const auto document = [content = std::move(content),
-                         saved = std::move(saved)](const verdicts::verdict& v) {
-    if (!saved.empty()) return saved;
-    if (content.size() == 1) return single_document(content.front(), v);
-    return report::json_document(
-        {{"capacity_schema_version", schema_version}, {"studies", content}}, v);
   };
   const auto table = [studies](const verdicts::verdict& v) {
     std::vector<record> records;
     for (const saved_study& study : *studies) add_records(study, records);
     return report::csv_document(records.front(), records, v);
   };
-  report::output result{.fill = fill, .json = document, .csv = table};
+  report::output result{.fill = fill, .csv = table};
   for (const saved_study& study : *studies) {
     const verdicts::ledger found = ledger_of(study, *studies);
     result.cases.push_back(study_case(study, verdicts::conclude(found)));
@@ -248,15 +237,22 @@ report::output studies_output(std::vector<json> content, std::string saved) {
 }  // namespace
 
 json study_json(const findings& r, const std::vector<report::recorded_run>& runs) {
-  json study = to_json(r);
+  saved_study study = record_of(r);
   add_run_fields(runs, study);
-  study["lock_checks"] = lock_checks_of(runs);
+  study.lock_checks.obligations = lock_checks_of(runs);
   // Parsing turns the numbers that are not finite into null, as in a saved file.
-  return json::parse(report::json_document(study));
+  return json::parse(report::json_document(encode(study)));
 }
 
 report::output output_of(const std::vector<json>& studies) {
-  return studies_output(studies, "");
+  report::output result =
+      studies_output(studies | std::views::transform(load_study) | std::ranges::to<std::vector>());
+  result.json = [studies](const verdicts::verdict& v) {
+    if (studies.size() == 1) return single_document(studies.front(), v);
+    return report::json_document(
+        {{"capacity_schema_version", schema_version}, {"studies", studies}}, v);
+  };
+  return result;
 }
 
 std::vector<json> read_studies(std::string_view json_text, const std::string& file) {
@@ -277,16 +273,19 @@ std::vector<json> read_studies(std::string_view json_text, const std::string& fi
 
 report::output read_output(std::string_view json_text, const std::string& file,
                            const std::vector<report::recorded_run>& runs) {
-  std::vector<json> studies = read_studies(json_text, file);
-  for (json& study : studies) {
-    add_run_fields(runs, study);
-    if (study.contains("lock_checks")) continue;
+  study_list studies;
+  for (const json& content : read_studies(json_text, file)) {
+    saved_study& study = studies.emplace_back(load_study(content));
+    if (!content.contains("name")) add_run_fields(runs, study);
+    if (content.contains("lock_checks")) continue;
     std::vector<report::recorded_run> own = runs;
-    std::erase_if(
-        own, [text = study.dump()](const auto& run) { return text.find(run.name) == text.npos; });
-    study["lock_checks"] = lock_checks_of(own);
+    std::erase_if(own,
+                  [text = content.dump()](const auto& run) { return !text.contains(run.name); });
+    study.lock_checks.obligations = lock_checks_of(own);
   }
-  return studies_output(std::move(studies), std::string(json_text));
+  report::output result = studies_output(std::move(studies));
+  result.json = [saved = std::string(json_text)](const verdicts::verdict&) { return saved; };
+  return result;
 }
 
 }  // namespace lockmark::capacity

@@ -32,8 +32,8 @@ std::string step_result(const saved_step& step) {
 }
 
 std::string noise_text(const saved_step& step) {
-  const auto& [lag_s, longest_s, steal] = step.noise;
-  if (!lag_s) return "-";
+  if (!step.noise) return "-";
+  const auto& [lag_s, longest_s, steal] = *step.noise;
   return fmt::format("{}, {}{}", as_time(lag_s), as_time(longest_s),
                      steal ? ", " + as_late_share(steal) : "");
 }
@@ -205,7 +205,7 @@ class study_page {
         const auto& quantiles = step.quantiles_of_last_run;
         cells.push_back({i < quantiles.size() ? percentile_cell(quantiles[i]) : "-"});
         const auto late = i < step.late.size() ? step.late[i] : saved_step::late_share{};
-        cells.push_back({with_interval({late.share, late.low, late.high, {}}, as_late_share)});
+        cells.push_back({with_interval({late.share, late.low, late.high}, as_late_share)});
       }
       cells.push_back({as_rate_with_unit(step.granted_per_s)});
       cells.push_back({report::shown_share(step.granted_share)});

@@ -62,8 +62,8 @@ std::string budget_sentence(const saved_search::confirmation& conclusion) {
   return fmt::format(
       "The confirmation had {} of the {} attempts that it needs; --budget {:.0f}m "
       "would provide them.",
-      as_whole_number(conclusion.confirmation_attempts),
-      as_whole_number(conclusion.attempts_needed), std::ceil(needed_s / 60));
+      with_separators(std::to_string(conclusion.confirmation_attempts)),
+      with_separators(std::to_string(conclusion.attempts_needed)), std::ceil(needed_s / 60));
 }
 
 paragraphs confirmed_sentences(const saved_study& study) {
@@ -208,13 +208,13 @@ std::vector<std::string> summary_of(const saved_study& study) {
 }
 
 std::string plan_name(const saved_plan_line& line) {
-  if (line.data.unit == "cluster") return "clusters like this one";
+  if (line.known.unit == "cluster") return "clusters like this one";
   return line.name == "distance from the edge" ? "headroom" : line.name;
 }
 
 std::string plan_value(const saved_plan_line& line) {
-  const bool are_several = line.data.servers.is_number() && line.data.servers != 1;
-  const char* const kind = line.data.is_upper_bound ? "at most " : are_several ? "about " : "";
+  const bool are_several = line.known.servers.is_number() && line.known.servers != 1;
+  const char* const kind = line.known.is_upper_bound ? "at most " : are_several ? "about " : "";
   return line.value.empty() ? "-" : kind + with_grouped_digits(line.value);
 }
 
@@ -259,7 +259,8 @@ void add_summary_notes(const study_list& studies, report::sheet& to) {
     notes.items.push_back({{verdicts::sentence_of(o), text_role::item}, report::id_of(o)});
   for (const saved_study& study : studies) {
     for (const std::string& note : study.notes) {
-      if (note == ended_early_note(study.ended_early.why)) continue;  // it is a finding too
+      // An early end is a finding too.
+      if (study.ended_early && note == ended_early_note(study.ended_early->why)) continue;
       const std::string text = note_text(studies, study, note);
       notes.items.push_back({{text, text_role::item}, text});
     }

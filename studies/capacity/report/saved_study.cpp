@@ -13,10 +13,7 @@
 namespace lockmark::capacity {
 
 saved_study load_study(const json& content) {
-  auto study = stored::decode<saved_study>(content);
-  static_cast<saved_search&>(study) = stored::decode<saved_search>(content);
-  study.origin = stored::decode<report::provenance>(content);
-  return study;
+  return stored::decode<saved_study>(content);
 }
 
 saved_plan_line line_named(const std::vector<saved_plan_line>& plan, std::string_view name) {

@@ -13,6 +13,8 @@
 #include <span>
 #include <vector>
 
+#include "harness/base/fields.hpp"
+
 namespace lockmark::capacity {
 
 // A stretch of a run. All stretches of a run are equally long.
@@ -58,6 +60,7 @@ struct bounds {
   double value = 0;
   double low = 0;
   double high = 0;
+  LOCKMARK_FIELDS(value, low, high)
 };
 
 // Bounds on the mean wait of an attempt, in seconds, and on attempts per second.

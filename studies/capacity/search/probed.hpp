@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/fields.hpp"
 #include "harness/base/stats/confidence.hpp"
 #include "studies/capacity/search/rate_search.hpp"
 
@@ -15,6 +16,7 @@ struct step_noise {
   double timer_lag_s = 0;               // at the percentile of the first objective
   double longest_lag_s = 0;             // of a timer
   std::optional<double> steal_share{};  // of the CPU time; nothing if it is unknown
+  LOCKMARK_FIELDS(timer_lag_s, longest_lag_s, steal_share)
 };
 
 // A time longer than a latency limit in which attempts waited and none was granted.
