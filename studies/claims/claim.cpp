@@ -142,7 +142,7 @@ judgement judge_all(const std::vector<condition>& conditions, answer partly,
     add(all.because, "; ", j.because);
     each.push_back(j.is);
   }
-  const auto any = [&](answer a) { return std::ranges::find(each, a) != each.end(); };
+  const auto any = [&](answer a) { return std::ranges::contains(each, a); };
   all.is = any(answer::refuted)        ? any(answer::confirmed) ? partly : answer::refuted
            : any(answer::inconclusive) ? answer::inconclusive
            : any(answer::depends)      ? answer::depends

@@ -139,20 +139,8 @@ claims::answer answer_named(const std::string& name) {
   return inconclusive;
 }
 
-struct saved_claim {
-  std::string claim, says, predicts, mind, verdict, because, explanation, explained_by;
-  struct experiment {
-    std::string label, job, topology, lock;
-    std::vector<std::string> set, runs;
-    LOCKMARK_FIELDS(label, job, topology, lock, set, runs)
-  };
-  std::vector<experiment> experiments;
-  LOCKMARK_FIELDS(claim, says, predicts, mind, verdict, because, explanation, explained_by,
-                  experiments)
-};
-
 // Uses the saved wording and verdict, because a later version may define the claim differently.
-claims::tested claim_in(const saved_claim& saved, const std::filesystem::path& file) {
+claims::tested claim_in(const claims::saved_claim& saved, const std::filesystem::path& file) {
   if (saved.claim.empty()) report::refuse_result(file.string(), "a claim has no name");
   claims::claim what;
   what.id = saved.claim;
@@ -160,7 +148,7 @@ claims::tested claim_in(const saved_claim& saved, const std::filesystem::path& f
   what.predicts = saved.predicts;
   what.mind = saved.mind;
   claims::runs_by_label runs;
-  for (const saved_claim::experiment& x : saved.experiments) {
+  for (const claims::saved_experiment& x : saved.experiments) {
     what.experiments.push_back({x.label, x.job, x.topology, x.lock, x.set});
     for (const std::string& name : x.runs) runs[x.label].push_back(run_beside(file, name));
   }
@@ -175,7 +163,8 @@ claims::tested claim_in(const saved_claim& saved, const std::filesystem::path& f
 report::output open_claims(const context& c, const std::filesystem::path& file) {
   const std::string text = read_result_file(file);
   std::vector<claims::tested> all;
-  for (const auto& saved : stored::decode<std::vector<saved_claim>>(saved_json::parse(text)))
+  for (const auto& saved :
+       stored::decode<std::vector<claims::saved_claim>>(saved_json::parse(text)))
     all.push_back(claim_in(saved, file));
   const auto index = read_index(file.parent_path(), "claims");
   return with_failures(claims::output_of(all, own_name(c)),

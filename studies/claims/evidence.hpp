@@ -52,9 +52,9 @@ class evidence {
   std::uint64_t never_recovered(std::string_view label) const;
 
   const runs_by_label& all() const { return runs_; }
+  const std::vector<report::recorded_run>& of_label(std::string_view label) const;
 
  private:
-  const std::vector<report::recorded_run>& of_label(std::string_view label) const;
   runs_by_label runs_;
 };
 

@@ -11,7 +11,6 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/data/record.hpp"
-#include "harness/output/provenance.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "harness/output/verdict_view.hpp"
 
@@ -33,31 +32,23 @@ report::provenance origin_of(const evidence& e, const std::string& label = "") {
   return report::combined(all);
 }
 
-json json_of(const experiment& x, const evidence& e) {
-  json runs = json::array();
-  const auto found = e.all().find(x.label);
-  if (found != e.all().end()) {
-    for (const auto& r : found->second) runs.push_back(r.name);
+saved_claim record_of(const tested& t) {
+  const judgement& j = t.verdict;
+  saved_claim saved{.claim = t.what.id,
+                    .says = t.what.says,
+                    .predicts = t.what.predicts,
+                    .mind = t.what.mind,
+                    .verdict = std::string(name_of(j.is)),
+                    .because = j.because,
+                    .explanation = std::string(j.explanation.empty() ? "" : name_of(j.explained)),
+                    .explained_by = j.explanation};
+  for (const experiment& x : t.what.experiments) {
+    std::vector<std::string> runs;
+    for (const auto& run : t.found.of_label(x.label)) runs.push_back(run.name);
+    saved.experiments.push_back(
+        {x.label, x.lock, x.topology, x.job, x.set, std::move(runs), origin_of(t.found, x.label)});
   }
-  json all{{"label", x.label}, {"lock", x.lock}, {"topology", x.topology},
-           {"job", x.job},     {"set", x.set},   {"runs", std::move(runs)}};
-  report::set_fields(report::provenance_fields(origin_of(e, x.label)), all);
-  return all;
-}
-
-json json_of(const tested& t) {
-  json experiments = json::array();
-  for (const experiment& x : t.what.experiments) experiments.push_back(json_of(x, t.found));
-  return {
-      {"claim", t.what.id},
-      {"says", t.what.says},
-      {"predicts", t.what.predicts},
-      {"mind", t.what.mind},
-      {"verdict", name_of(t.verdict.is)},
-      {"because", t.verdict.because},
-      {"explanation", t.verdict.explanation.empty() ? json() : json(name_of(t.verdict.explained))},
-      {"explained_by", t.verdict.explanation},
-      {"experiments", std::move(experiments)}};
+  return saved;
 }
 
 // "1 run of each experiment": how much a verdict rests on.
@@ -276,7 +267,7 @@ report::output output_of(const std::vector<tested>& all, const std::string& prog
   const auto fill = [shared, program](report::sheet& to) { fill_claims(*shared, program, to); };
   const auto document = [shared](const verdicts::verdict& v) {
     json list = json::array();
-    for (const tested& t : *shared) list.push_back(json_of(t));
+    for (const tested& t : *shared) list.push_back(stored::encode(record_of(t)));
     return report::json_document(std::move(list), v);
   };
   report::output result{
