@@ -71,7 +71,7 @@ std::string overload_text(const key_demand& demand, const key_overload& overload
         "at least {} of the requests would wait more than {} for their key, and only {} may be "
         "that "
         "slow",
-        percent_text(*overload.late_share), seconds_text(static_cast<double>(goal.limit_ns) / 1e9),
+        percent_text(*overload.late_share), seconds_text(goal.limit_s()),
         percent_text(goal.allowed()));
   }
   const key_group& hottest = demand.groups.front();
@@ -308,7 +308,7 @@ std::optional<answer> why_unconfirmed(const findings& f) {
       "allowed to",
       c.ending == search_ending::no_rate ? "at any rate" : "even in the slower steps",
       percent_text(c.floor.value), percent_text(c.floor.low), percent_text(c.floor.high),
-      seconds_text(static_cast<double>(goal.limit_ns) / 1e9), percent_text(goal.allowed()));
+      seconds_text(goal.limit_s()), percent_text(goal.allowed()));
   const std::string longer = fmt::format(
       "Use {}.", c.needed_budget_s > 0 ? budget_option(c.needed_budget_s) : "a longer --budget");
   if (c.ending == search_ending::too_few_attempts) {

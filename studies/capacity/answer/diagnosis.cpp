@@ -107,12 +107,11 @@ answer periodic_stalls_answer(const findings& f, const stall_pattern& stalls, do
   // A stall may need a certain load, so it counts only from the rate at which it was seen.
   const bool applies = stalls.lowest_per_s <= 1.05 * f.wanted_per_s.value_or(0);
   for (const objective& goal : f.objectives) {
-    const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
-    const double late = (stalls.length_s - limit_s) / period_s;
+    const double late = (stalls.length_s - goal.limit_s()) / period_s;
     if (!applies || late < clearly * goal.allowed()) continue;
     return {verdict::no, "stalls",
             fmt::format("{} That makes {} of the requests take longer than {}, and only {} may.",
-                        stalls_text(stalls), percent_text(late), seconds_text(limit_s),
+                        stalls_text(stalls), percent_text(late), seconds_text(goal.limit_s()),
                         percent_text(goal.allowed())),
             fmt::format("More servers or keys would not help. {}", fix)};
   }

@@ -10,8 +10,6 @@
 namespace lockmark::capacity {
 namespace {
 
-using json = nlohmann::ordered_json;
-
 // Quantile of the normal distribution that is exceeded once in a thousand.
 constexpr double one_in_a_thousand = 3.09;
 
@@ -78,12 +76,8 @@ plan_line connections_line(const findings& f, const deployment& d) {
   const search_findings& slower =
       d.server_search->mean_wait_s.value > f.search.mean_wait_s.value ? *d.server_search : f.search;
   const bounds& wait = slower.mean_wait_s;
-  stats::histogram hold;
-  stats::histogram release;
-  for (const observation& block : slower.confirming) {
-    hold.merge(block.hold);
-    release.merge(block.release);
-  }
+  const stats::histogram hold = slower.confirmed_times(&observation::hold);
+  const stats::histogram release = slower.confirmed_times(&observation::release);
   const auto mean_s = [](const stats::histogram& h) { return h.empty() ? 0 : h.mean_ns() / 1e9; };
   const double rest_s = std::max(f.demand.mean_hold_s, mean_s(hold)) + mean_s(release);
   const auto pool = [&](double wait_s) {

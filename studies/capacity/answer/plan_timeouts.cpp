@@ -67,8 +67,8 @@ std::optional<plan_line> wait_line(const findings& f) {
     if (own && (!waits || own->high_s > waits->high_s)) waits = own;
   }
   if (!waits || f.demand.patience_s == 0) return std::nullopt;
-  const auto limit_ns = std::ranges::max(f.objectives, {}, &objective::limit_ns).limit_ns;
-  const double s = generous(std::max(waits->high_s, static_cast<double>(limit_ns) / 1e9));
+  const double limit_s = std::ranges::max(f.objectives, {}, &objective::limit_ns).limit_s();
+  const double s = generous(std::max(waits->high_s, limit_s));
   return plan_line{"wait timeout",
                    seconds_text(s),
                    range_text(*waits),
@@ -95,15 +95,13 @@ struct lease_basis {
 std::optional<lease_basis> basis_of(const findings& f, const observation& holding,
                                     const observation* renewing) {
   const bool is_confirmed = !f.search.confirming.empty();
-  stats::histogram hold = is_confirmed ? stats::histogram{} : holding.hold;
-  stats::histogram release = is_confirmed ? stats::histogram{} : holding.release;
-  for (const observation& block : f.search.confirming) {
-    hold.merge(block.hold);
-    release.merge(block.release);
-  }
+  const auto times = [&](stats::histogram observation::* of) {
+    return is_confirmed ? f.search.confirmed_times(of) : holding.*of;
+  };
+  const stats::histogram hold = times(&observation::hold);
   const auto renewals = renewing == nullptr ? std::nullopt : tail_of(renewing->renewal);
   const auto holds = tail_of(hold);
-  const auto lag = renewals ? renewals : tail_of(release);
+  const auto lag = renewals ? renewals : tail_of(times(&observation::release));
   if (!holds || !lag) return std::nullopt;
   lease_basis basis{
       .hold = *holds,

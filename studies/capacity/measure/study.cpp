@@ -51,10 +51,8 @@ void keep_confirmation(std::vector<observation> seen, bool is_trace, search_find
     if (step.mean_wait_s.value >= search.mean_wait_s.value) search.mean_wait_s = step.mean_wait_s;
   }
   if (is_trace || was_delivered(blocks)) return;
-  search.confirming.clear();
-  search.conclusion->confirmed_per_s.reset();
-  search.conclusion->ending = search_ending::unsteady;
   search.conclusion->blames_host = true;
+  search.withdraw_confirmation(search_ending::unsteady);
 }
 
 // Even the slowest steps of a search can be too fast for a key that is held for long.
@@ -97,13 +95,6 @@ std::vector<probe> closing_probes(const rate_search& search, const search_findin
   again.is_closing = true;
   std::vector<probe> steps(closing_steps, again);
   return steps;
-}
-
-void withdraw_confirmation(search_findings& search) {
-  if (!search.conclusion || !search.conclusion->confirmed_per_s) return;
-  search.conclusion->ending = search_ending::unsteady;
-  search.conclusion->confirmed_per_s.reset();
-  search.confirming.clear();
 }
 
 std::string first_answer(const probed& last, bool has_met) {
@@ -239,7 +230,7 @@ void study::look_for_instability() {
   found_.declines = find_decline(search.probes, settings_.objectives,
                                  limit ? std::optional(limit->estimate) : std::nullopt);
   if (found_.declines || find_missed_closing_step(search.probes) != nullptr) {
-    withdraw_confirmation(search);
+    search.withdraw_confirmation(search_ending::unsteady);
   }
   const std::optional<service_growth> growth = find_service_growth(search.probes);
   if (!growth || !found_.base || !search.conclusion) return;
@@ -254,7 +245,7 @@ void study::look_for_instability() {
   search.conclusion = c;
   if (!seen.outlasts_run && !growth->is_steady) return;
   found_.slows_down = seen;
-  withdraw_confirmation(search);
+  search.withdraw_confirmation(search_ending::unsteady);
 }
 
 void study::find_server_rate() {

@@ -57,9 +57,8 @@ void study::judge_advice(const std::vector<advice_run>& runs, advice_test& test)
     return r.found.overloaded || r.found.dropped > 0 || r.found.granted_share < enough_granted;
   };
   const auto behind = static_cast<std::size_t>(std::ranges::count_if(runs, fell_behind));
-  const std::string measured =
-      fmt::format("{} of the requests failed or took longer than {}", percent_text(late.share),
-                  seconds_text(static_cast<double>(goal->limit_ns) / 1e9));
+  const std::string measured = fmt::format("{} of the requests failed or took longer than {}",
+                                           percent_text(late.share), seconds_text(goal->limit_s()));
   if (behind == 0 && late.share <= goal->allowed()) {
     const bool are_enough =
         static_cast<double>(late.attempts) * goal->allowed() >= fewest_allowed_late;

@@ -103,10 +103,8 @@ void study::check_whole_trace(const config::job& like) {
         "Only parts of the trace were replayed. To replay all of it, use --budget {:.0f}m.",
         std::ceil(needed_s / 60)));
     if (wanted > first_per_s || !search.confirmed_per_s()) return;
-    search.conclusion->ending = search_ending::too_few_attempts;
-    search.conclusion->confirmed_per_s.reset();
     search.conclusion->needed_budget_s = std::max(search.conclusion->needed_budget_s, needed_s);
-    search.confirming.clear();
+    search.withdraw_confirmation(search_ending::too_few_attempts);
     return;
   }
   // Nothing counts as confirmed if the study is interrupted during a replay.

@@ -109,7 +109,7 @@ std::optional<decline> find_decline(step_span steps, std::span<const objective> 
   };
   double spare_s = HUGE_VAL;
   for (std::size_t i = 0; i < objectives.size(); ++i) {
-    const double limit_s = static_cast<double>(objectives[i].limit_ns) / 1e9;
+    const double limit_s = objectives[i].limit_s();
     const auto tail_of = [i](const probed& step) { return step.tail_s.at(i); };
     spare_s = std::min(spare_s, limit_s - tail_of(std::ranges::min(closing(steps), {}, tail_of)));
     std::optional<decline> of_tail = tail_decline(steps, i, limit_s);

@@ -178,6 +178,19 @@ struct search_findings {
   std::optional<rate_interval> limit() const {
     return conclusion ? conclusion->limit : std::nullopt;
   }
+  // These times of all blocks at the confirmed rate.
+  stats::histogram confirmed_times(stats::histogram observation::* times) const {
+    stats::histogram all;
+    for (const observation& block : confirming) all.merge(block.*times);
+    return all;
+  }
+  // Does nothing unless a rate is confirmed.
+  void withdraw_confirmation(search_ending ending) {
+    if (!conclusion || !conclusion->confirmed_per_s) return;
+    conclusion->ending = ending;
+    conclusion->confirmed_per_s.reset();
+    confirming.clear();
+  }
   bool ended_as(search_ending ending) const { return conclusion && conclusion->ending == ending; }
   bool blames_host() const { return conclusion && conclusion->blames_host; }
   // The steps that failed then give no upper bound on the limit.

@@ -72,7 +72,7 @@ double lateness(const key_demand& demand, std::span<const key_group> groups, dou
                      ? 0
                      : not_granted_within(demand.patience_s) / (1 - enough_granted);
   for (const objective& goal : demand.objectives) {
-    const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+    const double limit_s = goal.limit_s();
     worst = std::max(worst, not_granted_within(limit_s) / goal.allowed());
   }
   return worst;
@@ -155,7 +155,7 @@ double fitting_polled_hold_s(const key_demand& demand, double rate_per_s) {
     };
     return late_share(demand.patience_s) <= 1 - enough_granted &&
            std::ranges::all_of(demand.objectives, [&](const objective& goal) {
-             return late_share(static_cast<double>(goal.limit_ns) / 1e9) <= goal.allowed();
+             return late_share(goal.limit_s()) <= goal.allowed();
            });
   };
   // Without a queue, a key cannot be as busy as with one.

@@ -85,7 +85,7 @@ std::optional<trace_period> find_unmeasured_burst(const replayed_trace& trace,
   const double confirmed_speed = confirmed_per_s / replayed.per_second();
   const double wanted_speed = wanted_per_s / replayed.per_second();
   for (const objective& goal : objectives) {
-    const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+    const double limit_s = goal.limit_s();
     const double allowed_late = goal.allowed() * static_cast<double>(replayed.rows);
     const double shown_per_s =
         confirmed_speed *

@@ -25,7 +25,7 @@ double late_share_at(const trace_queues& trace, double speed, double limit_s,
 
 double rate_with_late_share(const trace_queues& trace, const objective& goal, double share,
                             late_requests policy) {
-  const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+  const double limit_s = goal.limit_s();
   double low = 1e-4;
   double high = 1e6;
   if (late_share_at(trace, high, limit_s, policy) <= share) return HUGE_VAL;

@@ -95,7 +95,7 @@ void add_study(const saved_study& study, const std::string& name, family_builder
     const auto goal = capacity::parse_objective(text);
     if (!goal || std::ranges::count(goals, *goal) > 0) continue;
     goals.push_back(*goal);
-    out.add({{"objective", text}}, static_cast<double>(goal->limit_ns) / 1e9);
+    out.add({{"objective", text}}, goal->limit_s());
   }
   if (goals.empty()) return;
   const auto add_search = [&](const saved_search& found, const char* search) {

@@ -128,7 +128,7 @@ std::vector<double> cell_borders(std::span<const step_sample> steps) {
 // A floor is unlikely on a server that was never seen to stall. Long holds and the pauses of
 // polling clients also leave gaps between grants, but seldom of twice the latency limit.
 floor_table floors_given_stalls(std::span<const step_sample> steps, const objective& goal) {
-  const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+  const double limit_s = goal.limit_s();
   double stalled_s = 0;
   double length_s = 0;
   std::ptrdiff_t long_stalls = 0;

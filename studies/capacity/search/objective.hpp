@@ -13,6 +13,7 @@ struct objective {
   double quantile = 0.99;  // above 0, below 1
   std::int64_t limit_ns = 0;
 
+  double limit_s() const { return static_cast<double>(limit_ns) / 1e9; }
   // The share of attempts that may be later than the limit.
   double allowed() const { return 1 - quantile; }
   // The percentile has no confidence interval with fewer attempts than this.

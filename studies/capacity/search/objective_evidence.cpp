@@ -60,7 +60,7 @@ double objective_evidence::lower_bound_per_s(double doubt) const {
   for (const step_sample& s : steps_) {
     if (s.rate_per_s >= 0.9 * median) length_s = std::max(length_s, s.length_s());
   }
-  const double limit_s = static_cast<double>(goal_.limit_ns) / 1e9;
+  const double limit_s = goal_.limit_s();
   const double unseen =
       length_s > 0 ? (2.5 / std::sqrt(median * length_s)) + (0.5 * limit_s / length_s) : 0;
   const double error =
