@@ -6,6 +6,7 @@
 #include <functional>
 #include <numeric>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/html/charts.hpp"
 #include "harness/output/text/text.hpp"
@@ -28,7 +29,7 @@ std::uint64_t ended(const subject& s, std::size_t e) {
 
 // Counts of things other than attempts; shown only if above 0.
 constexpr std::array<ending, 9> besides{
-    ending{&counts_section::dropped, "dropped: not started because the backlog was full"},
+    ending{&counts_section::dropped, "dropped", "not started because the backlog was full"},
     ending{&counts_section::release_not_owner, "releases that found the lock already lost"},
     ending{&counts_section::release_doubt, "releases that failed with an error or got no reply"},
     ending{&counts_section::release_unavailable, "releases that failed"},
@@ -40,12 +41,14 @@ constexpr std::array<ending, 9> besides{
     ending{&counts_section::holds_stopped,
            "holds that ended early because the lease or session expired"}};
 
-// "refused" of "refused: busy, and not tried again": a bar has room for two lines.
+// A bar has room for two lines.
 std::vector<std::string> label_of(const ending& e) {
-  const std::string words(e.words);
-  const auto colon = words.find(": ");
-  if (colon == std::string::npos) return {words};
-  return {words.substr(0, colon), words.substr(colon + 2)};
+  if (e.detail.empty()) return {std::string(e.words)};
+  return {std::string(e.words), std::string(e.detail)};
+}
+
+std::string words_of(const ending& e) {
+  return lockmark::joined(label_of(e), {}, ": ");
 }
 
 // The clients in groups of `each`, those with the most grants first.
@@ -109,14 +112,13 @@ json outcome_chart(const subject& s, chart_sheet& sheet) {
     const std::uint64_t n = ended(s, e);
     if (n == 0 && e > 0) continue;
     const double share = static_cast<double>(n) / static_cast<double>(attempts);
-    rows.push_back(
-        numbers_row(std::string(endings[e].words), {with_separators(n), share_text(share)}));
+    rows.push_back(numbers_row(words_of(endings[e]), {with_separators(n), share_text(share)}));
     if (n > 0) bars.push_back({label_of(endings[e]), static_cast<double>(n), ""});
   }
   for (const ending& b : besides) {
     const std::uint64_t n = s.run.counts.*b.count;
     if (n == 0) continue;
-    rows.push_back(numbers_row(std::string(b.words), {with_separators(n), "-"}));
+    rows.push_back(numbers_row(words_of(b), {with_separators(n), "-"}));
     if (b.count == &counts_section::dropped)
       bars.push_back({label_of(b), static_cast<double>(n), ""});
   }

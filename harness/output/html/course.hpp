@@ -26,17 +26,18 @@ namespace lockmark::report::html {
 struct ending {
   std::uint64_t stored::counts_section::* count;
   std::string_view words;
+  std::string_view detail{};
 };
 inline constexpr std::array<ending, 8> endings{
     ending{&stored::counts_section::granted, "granted"},
     ending{&stored::counts_section::refused_busy, "refused before the wait timeout, not retried"},
-    ending{&stored::counts_section::refused_deadline,
-           "refused: not granted within the wait timeout"},
-    ending{&stored::counts_section::refused_conflict, "refused: lost to conflicts"},
+    ending{&stored::counts_section::refused_deadline, "refused",
+           "not granted within the wait timeout"},
+    ending{&stored::counts_section::refused_conflict, "refused", "lost to conflicts"},
     ending{&stored::counts_section::unavailable, "no server was reachable"},
-    ending{&stored::counts_section::doubt_deadline, "in doubt: no reply to the request"},
-    ending{&stored::counts_section::doubt_lost,
-           "in doubt: failed with an error, such as an exception or a lost connection"},
+    ending{&stored::counts_section::doubt_deadline, "in doubt", "no reply to the request"},
+    ending{&stored::counts_section::doubt_lost, "in doubt",
+           "failed with an error, such as an exception or a lost connection"},
     ending{&stored::counts_section::in_flight_at_end, "still waiting at the end of the run"}};
 
 struct stretch {

@@ -29,10 +29,9 @@ std::vector<group> by_scenario(const std::vector<subject>& subjects) {
 
 // The text beside a bar: the lines of the label, and how to read the bar.
 std::vector<std::string> label_of(const subject& s) {
-  // The label continues with " on TOPOLOGY", if the run has one.
   const bool has_topology = !s.in_table.topology.empty();
   std::vector<std::string> lines{has_topology ? name_of_lock(s.in_table) : s.label};
-  std::string second = has_topology ? s.label.substr(lines.front().size() + 1) : "";
+  std::string second = has_topology ? "on " + s.in_table.topology + s.qualifier : "";
   const std::string state = state_of(s);
   if (state == "broken") second += (second.empty() ? "" : ", ") + held_word(s);
   if (state == "invalid") {

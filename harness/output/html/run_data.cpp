@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/numerals.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/html/page_data.hpp"
 #include "harness/output/rows/cause.hpp"
@@ -24,12 +25,13 @@ std::string title_of(const subject& s) {
 
 // "45.1 to 48.9 ms"; the unit appears twice only if the two differ.
 std::string interval_of(const stored::quantile& entry) {
-  if (!entry.low_ns) return "-";
-  std::string low = time_text(entry.low_ns);
-  const std::string high = time_text(entry.high_ns);
-  const auto unit = low.rfind(' ');
-  if (unit != std::string::npos && high.ends_with(low.substr(unit))) low.resize(unit);
-  return fmt::format("{} to {}", low, high);
+  const auto &low = entry.low_ns, &high = entry.high_ns;
+  if (!low) return "-";
+  const numeral first = duration_numeral(low->ns);
+  const bool shares_unit =
+      high && !low->refused && !high->refused && first.unit == duration_numeral(high->ns).unit;
+  if (!shares_unit) return time_text(low) + " to " + time_text(high);
+  return fmt::format("{}{} to {}", low->censored ? "> " : "", first.digits, time_text(high));
 }
 
 struct quantile {

@@ -145,16 +145,13 @@ std::string differing_settings(const subject& s, const all_namesakes& all) {
   return count <= 3 ? text : "";
 }
 
-// Longer and longer names, until no other run of the page has the same.
-std::vector<std::string> names_of(const subject& s, const all_namesakes& all) {
+// Longer and longer additions to the plain name, until no other run of the page has the same.
+std::vector<std::string> qualifiers_of(const subject& s, const all_namesakes& all) {
   const row& r = s.in_table;
-  std::vector<std::string> names;
-  names.push_back(plain_name(r));
-  names.push_back(names.back() + options_text(r));
-  names.push_back(names.back() + differing_settings(s, all));
-  names.push_back(fmt::format("{}, {}", names.back(), r.run));
-  names.push_back(fmt::format("{} ({})", names.back(), s.id));
-  return names;
+  const std::string options = options_text(r);
+  const std::string settings = options + differing_settings(s, all);
+  const std::string folder = settings + ", " + r.run;
+  return {"", options, settings, folder, fmt::format("{} ({})", folder, s.id)};
 }
 
 }  // namespace
@@ -188,20 +185,22 @@ void name_apart(std::vector<subject>& subjects) {
     subjects[i].in_table.shown_name = rows[i].shown_name;
   const all_namesakes all = namesakes_among(subjects);
   std::map<place, int> times;
-  std::vector<std::vector<std::string>> names;
+  std::vector<std::vector<std::string>> qualifiers;
+  const auto uses = [&](std::size_t i, std::size_t n) -> int& {
+    const row& r = subjects[i].in_table;
+    return times[{r.scenario, n, plain_name(r) + qualifiers[i][n]}];
+  };
   for (std::size_t i = 0; i < subjects.size(); ++i) {
-    subject& s = subjects[i];
-    s.id = fmt::format("r{}", i);
-    names.push_back(names_of(s, all));
-    for (std::size_t n = 0; n < names[i].size(); ++n) {
-      ++times[{s.in_table.scenario, n, names[i][n]}];
-    }
+    subjects[i].id = fmt::format("r{}", i);
+    qualifiers.push_back(qualifiers_of(subjects[i], all));
+    for (std::size_t n = 0; n < qualifiers[i].size(); ++n) ++uses(i, n);
   }
   for (std::size_t i = 0; i < subjects.size(); ++i) {
     subject& s = subjects[i];
     std::size_t n = 0;
-    while (n + 1 < names[i].size() && times[{s.in_table.scenario, n, names[i][n]}] > 1) ++n;
-    s.label = names[i][n];
+    while (n + 1 < qualifiers[i].size() && uses(i, n) > 1) ++n;
+    s.qualifier = qualifiers[i][n];
+    s.label = plain_name(s.in_table) + s.qualifier;
   }
 }
 

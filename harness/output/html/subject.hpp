@@ -16,6 +16,7 @@ struct subject {
   row in_table;
   std::string id;     // "r0": unique in the page, fit for an id
   std::string label;  // "LOCK on TOPOLOGY": unique among the page's runs of its scenario
+  std::string qualifier;  // the end of the label, after the lock and the topology
   std::vector<std::string> settings;  // lines of job.yaml, "load.clients: 4"; none without it
   std::vector<stretch> stretches;
   std::vector<double> edges_s;  // of the stretches

@@ -477,7 +477,8 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
   auto old = study_json(found_, {});
   old["capacity_schema_version"] = "1.0";
   for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace",
-                           "limit_per_s", "answer", "workload", "conclusion", "name", "lock_failure", "started_utc", "lock_checks"})
+                           "limit_per_s", "answer", "workload", "conclusion", "name",
+                           "lock_failure", "started_utc", "lock_checks"})
     old.erase(name);
   const report::output read = read_output(old.dump(), "", {run});
   EXPECT_EQ(report::render(read, "json"), old.dump());

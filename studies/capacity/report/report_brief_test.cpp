@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/output/testing/rendered.hpp"
+#include "studies/capacity/report/saved_study.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 
 namespace lockmark::capacity {
@@ -108,6 +109,14 @@ TEST(capacity_page, has_no_safe_zone_around_a_rate_that_is_in_doubt) {
 
 TEST(capacity_json, has_no_separators_in_the_values_of_its_plan) {
   EXPECT_EQ(study_json(searched_for(2000), {}).at("plan").at(0).at("value"), "2000/s");
+}
+
+TEST(capacity_json, is_written_as_it_was_read) {
+  const json saved = study_json(searched_for(2000), {});
+  const json again = stored::encode(load_study(saved));
+  EXPECT_EQ(again.size(), saved.size());
+  for (const char* name : {"answer", "trace", "limit_per_s", "conclusion", "probes", "plan", "cpu"})
+    EXPECT_EQ(again.at(name), saved.at(name)) << name;
 }
 
 }  // namespace
