@@ -117,6 +117,7 @@ class summary_fitter {
     // A narrow terminal scrolls rather than lose more text.
     height_ = std::max(whole_.summary_lines, whole_.summary_lines * usual_screen_width / width);
     keep_only(medium::summary, whole_);
+    last_lines_.assign(blocks_of(whole_).size(), no_limit);
     for (sheet_block* const block : blocks_of(whole_)) {
       auto* const table = std::get_if<sheet_table>(&block->content);
       if (table == nullptr) continue;
@@ -151,9 +152,12 @@ class summary_fitter {
     hide_repeats(shown);
     entries_.clear();
     for (sheet_block* const block : blocks) {
-      entries_.push_back(std::min(entries_in(*block), block->place.most));
-      if (auto* list = std::get_if<sheet_list>(&block->content)) cut_items(block->place, *list);
-      if (auto* text = std::get_if<sheet_text>(&block->content)) cut_lines(block->place, *text);
+      const placement& place = block->place;
+      const std::size_t last_lines = last_lines_[entries_.size()];
+      entries_.push_back(std::min(entries_in(*block), place.most));
+      if (auto* list = std::get_if<sheet_list>(&block->content))
+        cut_items(place, last_lines, *list);
+      if (auto* text = std::get_if<sheet_text>(&block->content)) cut_lines(place.most_lines, *text);
     }
     return shown;
   }
@@ -171,7 +175,7 @@ class summary_fitter {
     std::erase(table.notes, "");
   }
 
-  void cut_items(const placement& place, sheet_list& list) const {
+  void cut_items(const placement& place, std::size_t last_lines, sheet_list& list) const {
     if (list.items.empty()) return;
     std::vector<bool> is_bad;
     rank_list ranks;
@@ -186,8 +190,9 @@ class summary_fitter {
     const std::size_t omitted = kept.omitted().size();
     const bool ends_with_count = !place.note && (list.lead || first.role == text_role::fact);
     for (list_item& item : list.items) {
-      const bool has_count = omitted > 0 && ends_with_count && &item == &list.items.back();
-      cut_lines(place, item.content,
+      const bool is_last = &item == &list.items.back();
+      const bool has_count = omitted > 0 && ends_with_count && is_last;
+      cut_lines(std::min(place.most_lines, is_last ? last_lines : no_limit), item.content,
                 !has_count  ? ""
                 : list.lead ? fmt::format(" and {} more", omitted)
                             : fmt::format(" (+{} more)", omitted));
@@ -199,13 +204,13 @@ class summary_fitter {
   }
 
   // Appends `end`, which is never cut.
-  void cut_lines(const placement& place, sheet_text& t, const std::string& end = "") const {
+  void cut_lines(std::size_t most_lines, sheet_text& t, const std::string& end = "") const {
     const std::string whole = std::exchange(t.text, t.text + end);
-    if (place.most_lines == no_limit) return;
+    if (most_lines == no_limit) return;
     const bool has_hint = t.role != text_role::fact && whole_.in == language::english;
     const std::string dots = has_hint ? " ... (see --verbose)" : " ...";
-    for (std::size_t columns = place.most_lines * width_;
-         columns > 0 && text_lines(t, width_).size() > place.most_lines; --columns) {
+    for (std::size_t columns = most_lines * width_;
+         columns > 0 && text_lines(t, width_).size() > most_lines; --columns) {
       t.text = terminal_lines(whole, columns).front() + dots + end;
     }
   }
@@ -234,9 +239,25 @@ class summary_fitter {
     }
     std::ranges::sort(by_height, std::greater{});
     for (const auto& [height, i] : by_height) {
-      if (height > 1 && tighten(*originals[i], entries_[i], height)) return true;
+      // A list of facts loses the lines of its last item before the item itself.
+      if (const std::size_t lines = lines_of_last_fact(*blocks[i]);
+          lines > 1 && lines <= last_lines_[i]) {
+        last_lines_[i] = lines - 1;
+        return true;
+      }
+      if (height > 1 && tighten(*originals[i], entries_[i], height)) {
+        last_lines_[i] = no_limit;
+        return true;
+      }
     }
     return false;
+  }
+
+  std::size_t lines_of_last_fact(const sheet_block& block) const {
+    const auto* const list = std::get_if<sheet_list>(&block.content);
+    if (list == nullptr || list->items.empty()) return 0;
+    const sheet_text& last = list->items.back().content;
+    return last.role == text_role::fact ? text_lines(last, width_).size() : 0;
   }
 
   static bool tighten(sheet_block& block, std::size_t entries, std::size_t height) {
@@ -255,7 +276,8 @@ class summary_fitter {
   sheet whole_;
   std::size_t width_;
   std::size_t height_;
-  std::vector<std::size_t> entries_;  // the rows or items that laid_out() kept of each block
+  std::vector<std::size_t> entries_;     // the rows or items that laid_out() kept of each block
+  std::vector<std::size_t> last_lines_;  // the most lines of each list's last item
 };
 
 }  // namespace

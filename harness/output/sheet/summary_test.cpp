@@ -77,6 +77,17 @@ TEST(sheet_media, add_the_headline_and_the_limits_that_nothing_covers) {
   EXPECT_EQ(render(result, "text"), headline + "--require tps>1: TPS was 5\n");
 }
 
+TEST(sheet_fitter, cuts_the_last_fact_of_a_list_before_it_omits_it) {
+  sheet s{.summary_lines = 2};
+  const std::string error = "- 7 x timed out " + std::string(60, 'x') + " " + std::string(60, 'y');
+  s.add_section().add_list({{{labelled("errors", "7")}, {labelled("", error)}}},
+                           {.level = priority::shortened});
+  EXPECT_THAT(sheet_summary(s, 80),
+              AllOf(HasSubstr("errors  7\n        - 7 x timed out"), Not(HasSubstr("y"))));
+  s.summary_lines = 1;
+  EXPECT_EQ(sheet_summary(s, 80), "errors  7 (+1 more)\n");
+}
+
 TEST(sheet_media, align_facts_and_draw_figures) {
   sheet s;
   sheet_section& section = s.add_section();
