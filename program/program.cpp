@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <iterator>
+#include <map>
 #include <sstream>
+#include <string>
 #include <utility>
 
 #include "deploy/local/error.hpp"
@@ -23,9 +25,9 @@
 #include "harness/job/settings.hpp"
 #include "program/commands/help/help_page.hpp"
 #include "program/options/commands.hpp"
+#include "program/options/declare.hpp"
 #include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
-#include "program/options/similar_option.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/console/about.hpp"
 #include "runner/console/standard_streams.hpp"
@@ -153,6 +155,38 @@ int fail_to_parse(std::string sentence, const std::vector<std::string>& words) {
   return fail(fmt::format("{}; see lockmark {}{}--help",
                           config::without_quoted_credentials(sentence, words),
                           command == nullptr ? "" : command->name, command == nullptr ? "" : " "));
+}
+
+// The number of letters that only one of the two words has.
+std::size_t unshared_letters(const std::string& one, const std::string& other) {
+  std::map<char, int> surplus;
+  for (const char c : one) ++surplus[c];
+  for (const char c : other) --surplus[c];
+  std::size_t count = 0;
+  for (const auto& [letter, more] : surplus) count += static_cast<std::size_t>(std::abs(more));
+  return count;
+}
+
+// The option of the command that is closest to `typed`, such as "--hold" for "--hodl". Empty if
+// none is close.
+std::string similar_option(const CLI::App& command, const std::string& typed) {
+  const std::string name = typed.substr(std::min(typed.find_first_not_of('-'), typed.size()));
+  if (name.size() < 2) return "";
+  std::vector<std::string> close;
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->get_group().empty()) continue;  // hidden
+    for (const std::string& known : option->get_lnames()) {
+      const bool is_abbreviated = name.size() > 2 && known.starts_with(name);
+      const std::size_t allowed = name.size() > 3 ? 2 : 1;
+      if (is_abbreviated || unshared_letters(name, known) <= allowed) close.push_back(known);
+    }
+  }
+  if (close.empty()) return "";
+  const auto has_same_letters = [&name](const std::string& known) {
+    return unshared_letters(name, known) == 0;
+  };
+  const auto transposed = std::ranges::find_if(close, has_same_letters);
+  return "--" + (transposed != close.end() ? *transposed : config::nearest_name(name, close));
 }
 
 // " (did you mean --hold?)" if the first unexpected flag resembles an option of the command.

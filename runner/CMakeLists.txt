@@ -1,6 +1,6 @@
 if(LOCKMARK_AGENTS)
   set(agent_sources agents/agents.cpp agents/agents_inputs.cpp agents/agents_placement.cpp
-    agents/launched.cpp agents/passfile.cpp)
+    agents/passfile.cpp)
   set(agent_library lm_agents)
 else()
   set(agent_sources agents/agents_absent.cpp)
@@ -8,15 +8,14 @@ endif()
 lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/output_file.cpp
-    console/progress.cpp console/standard_streams.cpp console/terminal.cpp console/wrap.cpp
+    console/progress.cpp console/standard_streams.cpp console/terminal.cpp
     execution/client_sizing.cpp
     execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp
     execution/resource.cpp
-    execution/recorded_execution.cpp execution/traces.cpp execution/verdict_setup.cpp
-    jobs/catalogue.cpp jobs/client_option.cpp jobs/job_difference.cpp jobs/job_template.cpp
-    jobs/jobs.cpp jobs/limits.cpp jobs/lock_patterns.cpp jobs/options.cpp jobs/row_labels.cpp
+    execution/recorded_execution.cpp execution/traces.cpp
+    jobs/catalogue.cpp jobs/job_difference.cpp jobs/job_template.cpp
+    jobs/jobs.cpp jobs/limits.cpp jobs/options.cpp jobs/row_labels.cpp
     jobs/run_names.cpp jobs/short_options.cpp jobs/unused_settings.cpp live/live_report.cpp
-    live/series_progress.cpp
     live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
     saving/hidden_values.cpp saving/junit_names.cpp saving/latest_result.cpp
     saving/result_folder.cpp
@@ -31,7 +30,7 @@ write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
 target_include_directories(lm_runner PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 lockmark_test(runner_test
-  SOURCES console/progress_test.cpp console/wrap_test.cpp execution/exit_status_test.cpp
+  SOURCES console/progress_test.cpp console/terminal_test.cpp execution/exit_status_test.cpp
     jobs/fault_catalogue_test.cpp jobs/job_difference_test.cpp jobs/public_choices_test.cpp
     jobs/real_clients_test.cpp
     saving/result_index_test.cpp servers/silent_targets_test.cpp

@@ -19,7 +19,6 @@
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/options.hpp"
 #include "runner/live/live_report.hpp"
-#include "runner/live/series_progress.hpp"
 #include "runner/live/watching.hpp"
 #include "runner/saving/command_ledger.hpp"
 #include "runner/saving/result_folder.hpp"

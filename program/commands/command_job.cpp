@@ -9,7 +9,6 @@
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/unused_settings.hpp"

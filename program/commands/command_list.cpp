@@ -12,7 +12,6 @@
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"
 

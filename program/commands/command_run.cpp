@@ -21,7 +21,6 @@
 #include "runner/clients/client_check.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"

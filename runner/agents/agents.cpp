@@ -1,16 +1,27 @@
 #include "runner/agents/agents.hpp"
 
 #include <fmt/format.h>
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
+#include <csignal>
 #include <cstring>
+#include <map>
+#include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/memory_file.hpp"
+#include "harness/base/process/child_process.hpp"
 #include "harness/base/process/interrupts.hpp"
+#include "harness/base/process/process.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/engine/agents/coordinator.hpp"
@@ -19,11 +30,87 @@
 #include "harness/job/values/quantity.hpp"
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"
-#include "runner/agents/launched.hpp"
 #include "runner/console/about.hpp"
 
 namespace lockmark::cli {
 namespace {
+
+class launched {
+ public:
+  // `name` is what messages call it. `words` is the program, found by PATH, and its arguments.
+  // `input` is what it reads from stdin. Throws std::system_error if the program cannot be started.
+  launched(std::string name, std::vector<std::string> words,
+           const std::map<std::string, std::string>& environment, const std::string& input);
+  launched(const launched&) = delete;
+  launched& operator=(const launched&) = delete;
+  // Asks its process group to end, and after two seconds makes it.
+  ~launched();
+
+  const std::string& name() const { return name_; }
+  bool has_ended();
+  // As shells say that there is no such program: here, or where this launcher starts it.
+  bool found_no_program();
+  // How it failed: "ssh h1 ended with exit status 255"; nothing while it runs, or if it exited 0,
+  // as a launcher does that has handed the agents over.
+  std::optional<std::string> failed();
+
+ private:
+  const std::string name_;
+  child_process process_;
+};
+
+constexpr std::chrono::seconds termination_time_limit{2};
+constexpr int end_by_themselves_ms = 5'000;
+constexpr int look_every_ms = 10;
+
+launched::launched(std::string name, std::vector<std::string> words,
+                   const std::map<std::string, std::string>& environment, const std::string& input)
+    : name_(std::move(name)) {
+  const memory_file in(input);  // unlike a pipe, it takes any size without waiting
+  child_options options{
+      .program = words.at(0),
+      .arguments = {words.begin() + 1, words.end()},
+      .search_path = true,
+      .descriptors = {{STDIN_FILENO, in.descriptor()}, {STDOUT_FILENO, STDERR_FILENO}},
+      .inherit_descriptors = true,
+      .parent_death_signal = SIGTERM};
+  for (const auto& [variable, value] : environment) {
+    options.environment.push_back(fmt::format("{}={}", variable, value));
+  }
+  process_ = child_process(options);
+}
+
+bool launched::has_ended() {
+  return process_.status().has_value();
+}
+
+bool launched::found_no_program() {
+  const auto status = process_.status();
+  return status && WIFEXITED(*status) && WEXITSTATUS(*status) == 127;
+}
+
+std::optional<std::string> launched::failed() {
+  const int status = process_.status().value_or(0);
+  if (status == 0) return std::nullopt;
+  return fmt::format("{} {}{}", name_, describe_status(status),
+                     found_no_program() ? " (program not found)" : "");
+}
+
+launched::~launched() {
+  if (has_ended()) return;
+  process_.signal_group(SIGTERM);
+  // Reaping the launcher leaves the rest of its group time to end the agents.
+  if (process_.exits_within(termination_time_limit)) process_.wait();
+}
+
+// Returns once all have ended, or after five seconds. For those whose agents were dismissed: a
+// launcher that is told to end before it has seen its agents end takes that for a failure.
+void wait_for(const std::vector<std::unique_ptr<launched>>& all) {
+  for (int ms = 0; ms < end_by_themselves_ms; ms += look_every_ms) {
+    if (std::ranges::all_of(all, &launched::has_ended)) return;
+    poll(nullptr, 0, look_every_ms);
+  }
+}
 
 // What a host does with the invitation, a line, and the program that follows it. The quotes are
 // those of the shell that the user has there, of whatever kind.

@@ -1,6 +1,8 @@
 #include "runner/console/terminal.hpp"
 
 #include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +12,8 @@
 #include <iostream>
 #include <string_view>
 
+#include "harness/output/sheet/sheet.hpp"
+#include "harness/output/text/text.hpp"
 #include "harness/output/text/wrap.hpp"
 #include "runner/console/standard_streams.hpp"
 
@@ -18,6 +22,17 @@ namespace {
 
 constexpr std::size_t narrowest = 20;
 constexpr std::size_t without_terminal = 200;
+
+std::string wrap_last_column(std::string_view entry, std::size_t width) {
+  if (entry.starts_with("  lockmark ")) return std::string(entry);
+  constexpr std::size_t narrowest_column = 20;
+  const std::size_t gap = entry.rfind("  ");
+  const std::size_t indent = gap == std::string_view::npos ? 0 : gap + 2;
+  const std::size_t room = std::max(width, indent + narrowest_column) - indent;
+  const auto lines = report::wrapped(entry.substr(indent), room);
+  const std::string separator = fmt::format("\n{}", std::string(indent, ' '));
+  return fmt::format("{}{}", entry.substr(0, indent), fmt::join(lines, separator));
+}
 
 }  // namespace
 
@@ -97,6 +112,26 @@ std::size_t width_of(std::FILE* stream) {
   if (ioctl(descriptor_of(stream), TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
     return without_terminal;
   return std::max<std::size_t>(size.ws_col, narrowest);
+}
+
+std::string wrap_columns(std::string_view text, std::size_t width) {
+  std::string result;
+  for (auto end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
+    result += wrap_last_column(text.substr(0, end), width);
+    result += '\n';
+    text.remove_prefix(end + 1);
+  }
+  return result + wrap_last_column(text, width);
+}
+
+void print_columns(std::string_view text) {
+  const bool terminal = isatty(STDOUT_FILENO) == 1;
+  print_result(terminal ? wrap_columns(text, width_of(stdout)) : std::string(text));
+}
+
+void print_listing(const report::sheet& summary, std::string_view full, bool verbose) {
+  if (!is_brief(stdout, verbose)) return print_columns(full);
+  print_result(report::sheet_summary(summary, width_of(stdout)));
 }
 
 }  // namespace lockmark::cli

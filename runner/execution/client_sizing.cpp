@@ -7,7 +7,7 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/output/text/text.hpp"
 #include "runner/execution/traces.hpp"
 

@@ -10,27 +10,30 @@
 
 #include "deploy/inject/local_injector.hpp"
 #include "deploy/local/effective_settings.hpp"
+#include "drivers/backends.hpp"
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
 #include "harness/engine/run/guarding.hpp"
+#include "harness/engine/run/run_job.hpp"
 #include "harness/job/connections.hpp"
 #include "harness/job/job_file.hpp"
 #include "harness/job/operations.hpp"
 #include "harness/job/redaction.hpp"
+#include "harness/job/target/target.hpp"
 #include "runner/agents/agents.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/participants.hpp"
 #include "runner/execution/recorded_execution.hpp"
 #include "runner/execution/resource.hpp"
 #include "runner/execution/traces.hpp"
-#include "runner/execution/verdict_setup.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/saving/hidden_values.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
+#include "runner/servers/resolved_target.hpp"
 #include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
@@ -139,6 +142,26 @@ void connect_to_user(const run_request& e, run::setup& s) {
   s.pacer = e.pacer;
   s.idle_latency = e.idle_latency;
   s.on_leftovers = [](const std::string& text) { fmt::print(stderr, "\nlockmark: {}\n", text); };
+}
+
+features usual_expiry_on(std::string_view scheme) {
+  return scheme == "tcp" ? features{} : backends::of<&backend::client_expiry>(scheme);
+}
+
+// Sets setup::external, setup::servers and setup::secrets.
+void set_up_verdicts(const resolved_target& where, run::setup& s) {
+  const auto option = s.job.options.find("server");
+  const bool by_option = where.form == "exec" && option != s.job.options.end();
+  const auto server = config::parse_target(by_option ? option->second : where.url);
+  if (server) s.secrets = {server->password, server->sentinel_password, server->tls.key_password};
+  run::server_location& servers = s.servers.emplace();
+  if (server) servers.hosts = server->hosts;
+  servers.programs = server_programs_for(server ? server->scheme : where.form);
+  if (!s.lock.name.starts_with("exec/")) return;
+  run::external_client& client = s.external.emplace();
+  client.has_server = where.form != "exec";
+  if (s.lock.name == "exec/lock")
+    client.assumed_expiry = usual_expiry_on(server ? server->scheme : "");
 }
 
 run::server_cpu_setup server_cpu_of(resolved_target& where, const run::setup& s) {

@@ -7,7 +7,7 @@
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/job/operations.hpp"
 #include "harness/output/limits/threshold_check.hpp"
 #include "harness/output/rows/row.hpp"

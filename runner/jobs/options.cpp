@@ -1,9 +1,13 @@
 #include "runner/jobs/options.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "drivers/exec/exec.hpp"
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/errors.hpp"
-#include "runner/jobs/client_option.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/job/redaction.hpp"
 
 namespace lockmark::cli {
 
@@ -24,6 +28,39 @@ std::vector<std::string> command_options::lock_settings() const {
   if (!clients.empty()) return read_client(clients.front()).settings();
   if (locks.empty() || locks.front().empty()) return {};
   return {setting_of("--lock", "lock", locks.front())};
+}
+
+std::vector<std::string> chosen_client::settings() const {
+  std::vector<std::string> all{"lock=" + lock};
+  all.insert(all.end(), options.begin(), options.end());
+  return all;
+}
+
+chosen_client read_client(const std::string& given) {
+  std::error_code unreadable;
+  if (std::filesystem::is_regular_file(given, unreadable)) {
+    return {given, "exec/lock", {"options.client=" + given}};
+  }
+  const std::string name = given.substr(0, given.find('@'));
+  const std::string version = given.substr(std::min(name.size() + 1, given.size()));
+  const std::vector<std::string> shipped = exec::shipped_clients();
+  if (std::ranges::count(shipped, name) == 0 || !exec::is_version(version)) {
+    throw usage_error(
+        "--client: {} is neither a file nor a shipped client ({}); lockmark init python writes an "
+        "example adapter",
+        config::redacted_argument(given), joined(shipped));
+  }
+  if (version.empty()) return {given, "exec/" + name, {}};
+  return {given, "exec/" + name, {"options.version=" + version}};
+}
+
+std::vector<chosen_client> read_clients(const std::vector<std::string>& given) {
+  std::vector<chosen_client> all;
+  for (const std::string& name : given) {
+    all.push_back(read_client(name));
+    if (std::ranges::count(given, name) > 1) throw usage_error("--client: {} is given twice", name);
+  }
+  return all;
 }
 
 }  // namespace lockmark::cli

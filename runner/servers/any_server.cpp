@@ -6,7 +6,7 @@
 
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
-#include "runner/jobs/client_option.hpp"
+#include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {
 

@@ -35,4 +35,10 @@ void warn_of_unused_locks(const catalogue& known, const command_options& given,
 config::job job_with_lock(const catalogue& known, const job_template& source,
                           const command_options& given);
 
+// Throws usage_error if a name or pattern matches no lock.
+void check_lock_patterns(const catalogue& known, const std::vector<std::string>& patterns);
+
+// Warns that a target is left out. `name` must not contain a password.
+void warn_of_unused_target(const std::string& name, const std::string& reason);
+
 }  // namespace lockmark::cli

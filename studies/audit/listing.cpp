@@ -9,7 +9,6 @@
 #include "harness/base/strings.hpp"
 #include "harness/output/sheet/sheet.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "studies/audit/case_list.hpp"
 
 namespace lockmark::cli {

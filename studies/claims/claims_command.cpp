@@ -9,7 +9,6 @@
 
 #include "harness/output/sheet/sheet.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/next_step.hpp"
 #include "runner/runner.hpp"

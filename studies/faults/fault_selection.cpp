@@ -14,12 +14,12 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "runner/clients/client_features.hpp"
-#include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
-#include "runner/jobs/lock_patterns.hpp"
+#include "runner/jobs/options.hpp"
 #include "runner/jobs/unused_settings.hpp"
 #include "runner/saving/hidden_values.hpp"
 #include "runner/servers/any_server.hpp"
+#include "runner/servers/lock_names.hpp"
 #include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {

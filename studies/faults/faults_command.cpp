@@ -9,8 +9,6 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
-#include "runner/jobs/lock_patterns.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/saving/hidden_values.hpp"
 #include "runner/servers/lock_names.hpp"

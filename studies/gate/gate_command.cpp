@@ -19,7 +19,6 @@
 #include "runner/console/output_file.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/limits.hpp"
-#include "runner/jobs/lock_patterns.hpp"
 #include "runner/jobs/unused_settings.hpp"
 #include "runner/saved_command.hpp"
 #include "runner/saving/hidden_values.hpp"

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "runner/jobs/catalogue.hpp"
-#include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/limits.hpp"
+#include "runner/jobs/options.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/table_sweep.hpp"
 

@@ -11,7 +11,6 @@
 #include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/redact.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/jobs/lock_patterns.hpp"
 #include "runner/jobs/unused_settings.hpp"
 #include "runner/next_step.hpp"
 #include "runner/servers/any_server.hpp"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/job/key_load.hpp"
 #include "harness/job/operations.hpp"
 

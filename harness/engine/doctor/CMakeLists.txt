@@ -1,3 +1,3 @@
 lockmark_library(lm_doctor OPTIMIZE Og
-  SOURCES client_pair.cpp diagnosis.cpp lock_exercise.cpp
+  SOURCES client_pair.cpp diagnosis.cpp
   USES lm_async lm_housekeeping lm_measure fmt::fmt)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,9 +11,9 @@
 #include <string>
 
 #include "harness/analysis/live.hpp"
+#include "harness/analysis/result.hpp"
 #include "harness/api/server_admin.hpp"
 #include "harness/engine/load/worker.hpp"
-#include "harness/engine/run/blocks.hpp"
 #include "harness/measure/host/hiccup.hpp"
 #include "harness/measure/host/run_processes.hpp"
 #include "harness/measure/server_cpu.hpp"
@@ -52,6 +53,18 @@ struct server_cpu_setup {
   // Outlives the run, so that the next one need not measure it again. Null: nothing is measured.
   idle_cores* idle = nullptr;
   std::string connections{};  // the mode in effect; empty for an external client
+};
+
+enum class block_order : std::uint8_t { wait, measure, end };
+
+// The run controller calls these on its own thread. A block with an error, a violation or a blocked
+// key is always the last one, and it is the result of the run instead of being passed to `finish`.
+struct block_hooks {
+  std::function<void(result)> finish;
+  // Polled after `finish` for as long as it returns `wait`.
+  std::function<block_order()> next;
+  // Called before each block but the first. It may change the seed and warm-up of setup::job.
+  std::function<void()> start;
 };
 
 struct setup {

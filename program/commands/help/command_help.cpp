@@ -10,7 +10,6 @@
 #include "program/commands/help/topics.hpp"
 #include "program/options/commands.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 
 namespace lockmark::cli {
 

@@ -11,7 +11,6 @@
 #include "harness/base/words.hpp"
 #include "program/commands/help/command_line.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/job/values/load_limits.hpp"
 #include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/words.hpp"

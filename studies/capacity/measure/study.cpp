@@ -6,7 +6,7 @@
 #include <cmath>
 #include <utility>
 
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/answer/words.hpp"

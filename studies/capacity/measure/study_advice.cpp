@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "studies/capacity/answer/advice.hpp"
 #include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/answer/words.hpp"

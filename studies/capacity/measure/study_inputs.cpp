@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/trace/spool.hpp"
 #include "studies/capacity/answer/words.hpp"

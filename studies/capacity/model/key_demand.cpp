@@ -6,7 +6,7 @@
 #include <unordered_map>
 
 #include "harness/base/stats/random.hpp"
-#include "harness/engine/run/client_demand.hpp"
+#include "harness/engine/run/demand.hpp"
 #include "harness/job/trace/spool.hpp"
 #include "studies/capacity/model/key_limit.hpp"
 #include "studies/capacity/model/observed.hpp"

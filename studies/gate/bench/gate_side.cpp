@@ -13,7 +13,7 @@
 #include "harness/job/redaction.hpp"
 #include "harness/job/settings.hpp"
 #include "harness/job/target/target.hpp"
-#include "runner/jobs/client_option.hpp"
+#include "runner/jobs/options.hpp"
 #include "runner/jobs/short_options.hpp"
 
 namespace lockmark::cli {

@@ -1,4 +1,4 @@
-#include "runner/console/wrap.hpp"
+#include "runner/console/terminal.hpp"
 
 #include <gtest/gtest.h>
 
