@@ -8,17 +8,15 @@ else()
 endif()
 lockmark_library(lm_cli OPTIMIZE Og
   SOURCES program.cpp options/combinations.cpp options/groups.cpp options/password_command.cpp
-    options/foreign_folder.cpp options/resume.cpp
-    commands/command_audit.cpp
+    options/foreign_folder.cpp options/resume.cpp commands/command_audit.cpp
     commands/command_capacity.cpp commands/command_claims.cpp commands/command_clean.cpp
     commands/command_doctor.cpp commands/command_faults.cpp commands/command_fetch.cpp
     commands/command_gate.cpp commands/command_init.cpp commands/command_job.cpp
     commands/command_list.cpp commands/command_run.cpp commands/command_table.cpp
-    commands/command_try.cpp commands/command_up.cpp commands/explain.cpp
-    commands/run_summary.cpp commands/help/command_completion.cpp commands/help/command_help.cpp
+    commands/command_try.cpp commands/command_up.cpp commands/explain.cpp commands/run_summary.cpp
+    commands/help/command_completion.cpp commands/help/command_help.cpp
     commands/help/command_line.cpp commands/help/completion.cpp commands/help/help_page.cpp
-    commands/help/topics.cpp commands/report/command_report.cpp
-    ${agent_commands}
+    commands/help/topics.cpp commands/report/command_report.cpp ${agent_commands}
     commands/try_output.cpp
   USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_what_if lm_doctor
     CLI11::CLI11)

@@ -22,7 +22,6 @@
 #include "harness/job/faults/proxy/serve.hpp"
 #include "harness/job/option.hpp"
 #include "harness/job/redaction.hpp"
-#include "harness/job/settings.hpp"
 #include "program/commands/help/help_page.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"

@@ -1,13 +1,12 @@
 #include "runner/next_step.hpp"
 
-#include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
-#include <sstream>
 #include <system_error>
 
+#include "harness/base/files.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/base/url_text.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -15,11 +14,9 @@ namespace {
 // The program that a shell would start for the name; empty if none.
 std::filesystem::path on_path(const char* name) {
   const char* const path = std::getenv("PATH");
-  std::istringstream folders(path == nullptr ? "" : path);
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    std::error_code none;
+  for (const std::string_view folder : lockmark::split(path == nullptr ? "" : path, ':')) {
     const auto file = std::filesystem::path(folder) / name;
-    if (std::filesystem::is_regular_file(file, none)) return file;
+    if (has_file(file)) return file;
   }
   return {};
 }
@@ -36,11 +33,7 @@ std::string own_name(const context& c) {
 }
 
 std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("_-./").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  return std::ranges::all_of(text, is_plain) ? text : shell_quoted(text);
+  return all_of(text, "_-./") ? text : shell_quoted(text);
 }
 
 }  // namespace lockmark::cli

@@ -115,11 +115,7 @@ void runner::check(config::job job, const std::string& target) const {
   std::ranges::move(option_errors(*lock, job), std::back_inserter(errors));
   if (errors.empty()) lock_options(*lock, job);
   collect([&] { resource_target_of(job, *lock, expected); });
-  collect([&] {
-    const bool is_natural = job.workload == "auto";
-    run::check_fit(job, *lock,
-                   known.workload(is_natural ? known.natural_workload(*lock, job) : job.workload));
-  });
+  collect([&] { run::check_fit(job, *lock, known.workload_for(*lock, job)); });
   if (!errors.empty()) throw usage_error(config::error_list(errors));
 }
 
@@ -158,7 +154,7 @@ const resolved_target* runner::resource_for(config::job job, const resolved_targ
 
 void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
   if (is_paced && now.now == run::phase::measuring) {
-    const double budget_s = std::chrono::duration<double>(plan.job.stop_duration).count();
+    const double budget_s = to_seconds(plan.job.stop_duration);
     now.fraction = std::min(1.0, now.elapsed_s / budget_s);
     now.remaining_s = std::max(0.0, budget_s - now.elapsed_s);
   }

@@ -6,6 +6,7 @@
 #include <exception>
 #include <memory>
 
+#include "harness/base/async/cleanup.hpp"
 #include "harness/base/async/scope.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/run_id.hpp"
@@ -106,14 +107,8 @@ task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g,
 
 task<void> clean_and_disconnect(loop& l, server_admin& admin, const clean_options& g,
                                 bool lists_every_server, int& status) {
-  std::exception_ptr failure;
-  try {
-    status = co_await list_and_remove(l, admin, g, lists_every_server);
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  co_await admin.close(l.now() + disconnect_timeout);
-  if (failure) std::rethrow_exception(failure);
+  const auto disconnect = [&] { return admin.close(l.now() + disconnect_timeout); };
+  status = co_await with_cleanup(list_and_remove(l, admin, g, lists_every_server), disconnect);
 }
 
 int clean_target(const std::string& target, const config::job& job, const clean_options& g) {

@@ -15,7 +15,6 @@
 #include "harness/engine/doctor/diagnosis.hpp"
 #include "harness/engine/run/demand.hpp"
 #include "harness/output/text/style.hpp"
-#include "harness/output/text/text.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
@@ -148,11 +147,8 @@ void diagnose_resource(const resolved_target& lock_is, const lock_kind& lock,
   const auto rows = make_resource(job, lock, where.url, run_names.run);
   if (!rows) return;
   doctor::subject what{.lock = *rows,
-                       .admin = {},
-                       .target = {},
                        .run_names = run_names,
                        .load = run::demand_on_resource(job, lock_is.redacted, where.redacted),
-                       .plan = {},
                        .has_only_rows = true};
   const doctor::diagnosis found = diagnose_on(where, job, what);
   r.found.server.emplace_back("resource.target", where.redacted);
@@ -179,8 +175,6 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
   const auto lock_driver =
       lock.make({url, one_key, options, "", stock_of(job), job.session_timeout});
   doctor::subject what{.lock = *lock_driver,
-                       .admin = {},
-                       .target = {},
                        .run_names = one_key,
                        .load = run::demand_of(job),
                        .plan = {.run_id = one_key.run,

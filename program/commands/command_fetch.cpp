@@ -1,5 +1,4 @@
 // lockmark fetch: downloads a shipped client's library and builds its adapter.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

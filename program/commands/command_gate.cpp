@@ -3,7 +3,6 @@
 
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
-#include "runner/jobs/jobs.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/gate_command.hpp"
 
@@ -11,11 +10,7 @@ namespace lockmark::cli {
 namespace {
 
 void declare_sides(CLI::App& app, gate_options& g) {
-  app.add_option(
-         "job", g.job,
-         "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
-             shipped_job_names())
-      ->type_name("JOB");
+  declare_job(app, g.job);
   declare_each(
       app, "--baseline", g.baseline, "SIDE",
       "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, clients=N, "

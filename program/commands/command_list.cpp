@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
-#include <ranges>
 
 #include "drivers/exec/library_options.hpp"
 #include "harness/base/glob.hpp"
@@ -75,10 +74,7 @@ nlohmann::ordered_json as_json(const lock_kind& lock) {
   j["lock"] = lock.name;
   j["summary"] = lock.summary;
   j["needs_write"] = lock.rows == row_place::only_rows;
-  j["topologies"] = nlohmann::ordered_json::array();
-  for (const auto name : lock.topologies | std::views::split(' ')) {
-    j["topologies"].push_back(std::string_view(name.begin(), name.end()));
-  }
+  j["topologies"] = words_in(lock.topologies, " ");
   j["features"] = nlohmann::ordered_json::array();
   for (const auto& [bit, name] : feature_names) {
     if (lock.has.has(bit)) j["features"].push_back(name);

@@ -1,10 +1,8 @@
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 
@@ -252,11 +250,7 @@ int run_one_job(const context& c, const run_options& g) {
 
 command_action run_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<run_options>();
-  app.add_option(
-         "job", g->job,
-         "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
-             shipped_job_names())
-      ->type_name("JOB");
+  declare_job(app, g->job);
   g->output = {.format = "text", .out = "runs", .junit = ""};
   declare_load_command(app, *g, how_many::one, "folder in which to create the run folder");
   app.add_flag("--explain", g->explain,

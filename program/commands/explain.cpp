@@ -86,6 +86,7 @@ std::string load_of(const job& j) {
 }
 
 std::string keys_of(const job& j, const config::operation& o) {
+  using shape = config::key_choice::shape;
   const std::string keys = config::print_key_choice(o.keys);
   const std::string set = o.key_set.empty() ? "" : " in the key set " + o.key_set;
   if (o.keys_per_attempt > 1) {
@@ -94,9 +95,9 @@ std::string keys_of(const job& j, const config::operation& o) {
                        config::text_form<config::key_ordering>::print(o.key_order));
   }
   if (!j.trace_file.empty()) return "Each key in the trace is mapped to a key of the run.";
-  if (keys == "unique") return "Each attempt uses a new key.";
-  if (keys == "one") return fmt::format("All clients compete for the same key{}.", set);
-  if (keys == "own") return "Each client uses a different key.";
+  if (o.keys.kind == shape::unique) return "Each attempt uses a new key.";
+  if (o.keys.kind == shape::one) return fmt::format("All clients compete for the same key{}.", set);
+  if (o.keys.kind == shape::own) return "Each client uses a different key.";
   return fmt::format("Each attempt draws its key from {}{}.", keys, set);
 }
 

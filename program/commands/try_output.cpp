@@ -8,7 +8,6 @@
 
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/strings.hpp"
-#include "harness/output/output.hpp"
 #include "harness/output/rows/row.hpp"
 #include "harness/output/run/hold_timeline.hpp"
 #include "harness/output/sheet/parts.hpp"

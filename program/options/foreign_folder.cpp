@@ -26,7 +26,6 @@
 #include "runner/console/terminal.hpp"
 #include "runner/saving/folder_origin.hpp"
 #include "runner/saving/latest_result.hpp"
-#include "runner/saving/result_index.hpp"
 #include "studies/gate/bench/gate_side.hpp"
 #include "workloads/jobs.hpp"
 

@@ -9,6 +9,7 @@
 #include "program/options/resume.hpp"
 #include "runner/agents/agents.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/jobs/jobs.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -154,6 +155,12 @@ void declare_load(CLI::App& app, command_options& to) {
           "connections=MODE)");
   declare(app, "--seed", load.seed, "N",
           "random seed for arrivals, keys and hold times; repeated runs use the following numbers");
+}
+
+void declare_job(CLI::App& app, std::string& job) {
+  declare(app, "job", job, "JOB",
+          "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
+              shipped_job_names());
 }
 
 void declare_set(CLI::App& app, command_options& to) {

@@ -24,6 +24,8 @@ void declare_target_argument(CLI::App& app, command_options& to);
 void declare_locks(CLI::App& app, command_options& to, how_many count);
 // --clients, --keys, --hold and the other options that describe the load.
 void declare_load(CLI::App& app, command_options& to);
+// The argument that names a job, which --trace makes optional.
+void declare_job(CLI::App& app, std::string& job);
 void declare_set(CLI::App& app, command_options& to);
 // --format, --out, --junit and --quiet. The defaults are the values in `to`.
 void declare_output(CLI::App& app, command_options& to, const std::string& out_help);

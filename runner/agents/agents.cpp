@@ -10,7 +10,6 @@
 #include <cmath>
 #include <csignal>
 #include <cstring>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,73 +34,61 @@
 namespace lockmark::cli {
 namespace {
 
+constexpr std::chrono::seconds termination_time_limit{2};
+constexpr int end_by_themselves_ms = 5'000;
+constexpr int look_every_ms = 10;
+
+// A program that starts agents elsewhere, such as ssh, mpirun or srun. It ends with this object.
 class launched {
  public:
   // `name` is what messages call it. `words` is the program, found by PATH, and its arguments.
-  // `input` is what it reads from stdin. Throws std::system_error if the program cannot be started.
-  launched(std::string name, std::vector<std::string> words,
-           const std::map<std::string, std::string>& environment, const std::string& input);
-  launched(const launched&) = delete;
-  launched& operator=(const launched&) = delete;
+  // `input` is what it reads from stdin, and `environment` has NAME=VALUE. Throws
+  // std::system_error if the program cannot be started.
+  launched(std::string name, std::vector<std::string> words, std::vector<std::string> environment,
+           const std::string& input)
+      : name_(std::move(name)) {
+    const memory_file in(input);  // unlike a pipe, it takes any size without waiting
+    child_options options{
+        .program = words.at(0),
+        .arguments = {words.begin() + 1, words.end()},
+        .search_path = true,
+        .descriptors = {{STDIN_FILENO, in.descriptor()}, {STDOUT_FILENO, STDERR_FILENO}},
+        .inherit_descriptors = true,
+        .parent_death_signal = SIGTERM};
+    options.environment = std::move(environment);
+    process_ = child_process(options);
+  }
+
   // Asks its process group to end, and after two seconds makes it.
-  ~launched();
+  ~launched() {
+    if (has_ended()) return;
+    process_.signal_group(SIGTERM);
+    // Reaping the launcher leaves the rest of its group time to end the agents.
+    if (process_.exits_within(termination_time_limit)) process_.wait();
+  }
 
   const std::string& name() const { return name_; }
-  bool has_ended();
+  bool has_ended() { return process_.status().has_value(); }
+
   // As shells say that there is no such program: here, or where this launcher starts it.
-  bool found_no_program();
+  bool found_no_program() {
+    const auto status = process_.status();
+    return status && WIFEXITED(*status) && WEXITSTATUS(*status) == 127;
+  }
+
   // How it failed: "ssh h1 ended with exit status 255"; nothing while it runs, or if it exited 0,
   // as a launcher does that has handed the agents over.
-  std::optional<std::string> failed();
+  std::optional<std::string> failed() {
+    const int status = process_.status().value_or(0);
+    if (status == 0) return std::nullopt;
+    return fmt::format("{} {}{}", name_, describe_status(status),
+                       found_no_program() ? " (program not found)" : "");
+  }
 
  private:
   const std::string name_;
   child_process process_;
 };
-
-constexpr std::chrono::seconds termination_time_limit{2};
-constexpr int end_by_themselves_ms = 5'000;
-constexpr int look_every_ms = 10;
-
-launched::launched(std::string name, std::vector<std::string> words,
-                   const std::map<std::string, std::string>& environment, const std::string& input)
-    : name_(std::move(name)) {
-  const memory_file in(input);  // unlike a pipe, it takes any size without waiting
-  child_options options{
-      .program = words.at(0),
-      .arguments = {words.begin() + 1, words.end()},
-      .search_path = true,
-      .descriptors = {{STDIN_FILENO, in.descriptor()}, {STDOUT_FILENO, STDERR_FILENO}},
-      .inherit_descriptors = true,
-      .parent_death_signal = SIGTERM};
-  for (const auto& [variable, value] : environment) {
-    options.environment.push_back(fmt::format("{}={}", variable, value));
-  }
-  process_ = child_process(options);
-}
-
-bool launched::has_ended() {
-  return process_.status().has_value();
-}
-
-bool launched::found_no_program() {
-  const auto status = process_.status();
-  return status && WIFEXITED(*status) && WEXITSTATUS(*status) == 127;
-}
-
-std::optional<std::string> launched::failed() {
-  const int status = process_.status().value_or(0);
-  if (status == 0) return std::nullopt;
-  return fmt::format("{} {}{}", name_, describe_status(status),
-                     found_no_program() ? " (program not found)" : "");
-}
-
-launched::~launched() {
-  if (has_ended()) return;
-  process_.signal_group(SIGTERM);
-  // Reaping the launcher leaves the rest of its group time to end the agents.
-  if (process_.exits_within(termination_time_limit)) process_.wait();
-}
 
 // Returns once all have ended, or after five seconds. For those whose agents were dismissed: a
 // launcher that is told to end before it has seen its agents end takes that for a failure.
@@ -185,13 +172,12 @@ class gathered final : public agent_group {
                                    asked_.send_binary
                                        ? brought_program(arguments)
                                        : fmt::format("{} {}", asked_.remote_program, arguments)},
-          std::map<std::string, std::string>{}, input));
+          std::vector<std::string>{}, input));
     }
     if (asked_.launch.empty()) return;
     launched_.push_back(std::make_unique<launched>(
         shown_command(asked_.launch), std::vector<std::string>{"sh", "-c", asked_.launch},
-        std::map<std::string, std::string>{{"LOCKMARK_JOIN", join}, {"LOCKMARK_INVITATION", word}},
-        ""));
+        std::vector{"LOCKMARK_INVITATION=" + word, "LOCKMARK_JOIN=" + join}, ""));
   }
 
   // For agents that others start.
@@ -248,7 +234,8 @@ bool asks_for_agents(const agent_options& asked) {
          !asked.listen.empty() || !asked.identity.empty() || asked.send_binary;
 }
 
-void check(agent_options& asked) {
+// The options with the number of agents that they imply. Throws usage_error.
+agent_options checked_agents(agent_options asked) {
   const auto hosts = static_cast<std::uint32_t>(words_in(asked.hosts, ",").size());
   if (hosts > 0 && !asked.launch.empty())
     throw usage_error("--hosts and --launch cannot be used together");
@@ -273,6 +260,7 @@ void check(agent_options& asked) {
         "--hosts: remote agents need an address at which they can reach this machine; add --listen "
         "ADDRESS:0");
   }
+  return asked;
 }
 
 }  // namespace
@@ -283,8 +271,7 @@ bool supports_agents() {
 
 std::vector<std::string> agent_arguments(const agent_options& asked) {
   if (!asks_for_agents(asked)) return {};
-  agent_options checked = asked;
-  check(checked);
+  const agent_options checked = checked_agents(asked);
   if (checked.hosts.empty() && checked.launch.empty()) {
     throw usage_error(
         "--agents: this command starts new agents for each run, so it requires --hosts or "
@@ -318,14 +305,12 @@ std::string text_of(const std::string& option, const std::string& file) {
 }
 
 void check_agent_options(agent_options asked) {
-  if (asks_for_agents(asked)) check(asked);
+  if (asks_for_agents(asked)) checked_agents(asked);
 }
 
 std::unique_ptr<agent_group> gather_agents(const agent_options& asked, bool quiet) {
   if (!asks_for_agents(asked)) return nullptr;
-  agent_options checked = asked;
-  check(checked);
-  return std::make_unique<gathered>(checked, quiet);
+  return std::make_unique<gathered>(checked_agents(asked), quiet);
 }
 
 }  // namespace lockmark::cli

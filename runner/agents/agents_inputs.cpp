@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <sstream>
 
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/sources/adapter_dependencies.hpp"
@@ -16,6 +15,8 @@
 #include "harness/base/async/scope.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/engine/agents/locality.hpp"
 #include "harness/engine/participants/assignment.hpp"
@@ -27,8 +28,7 @@ namespace lockmark::cli {
 namespace {
 
 bool announces_servers(const config::target& t) {
-  return t.scheme.find("+sentinel") != std::string::npos ||
-         t.scheme.find("+cluster") != std::string::npos;
+  return t.scheme.contains("+sentinel") || t.scheme.contains("+cluster");
 }
 
 // Agents do not have the coordinator's environment.
@@ -117,10 +117,7 @@ class input_collector {
   agents::run_inputs take() { return std::move(inputs_); }
 
  private:
-  std::string option(const std::string& name) const {
-    const auto found = inputs_.options.find(name);
-    return found == inputs_.options.end() ? "" : found->second;
-  }
+  std::string option(const std::string& name) const { return found_in(inputs_.options, name); }
 
   void add_resource(const resolved_target& where) {
     const auto parsed = config::parse_target(option(run::resource_option));
@@ -133,7 +130,7 @@ class input_collector {
     const agents::participant_target rows = portable(option(run::resource_option));
     inputs_.options[run::resource_option] = rows.url;
     for (agents::participant_target& each : inputs_.targets)
-      std::ranges::copy(rows.endpoints, std::back_inserter(each.endpoints));
+      each.endpoints.append_range(rows.endpoints);
   }
 
   bool is_local_address(const host_port& address) {
@@ -197,9 +194,7 @@ class input_collector {
   // Other programs, including the links in a virtual environment, are the agent's own.
   std::string with_attached_words(const std::string& command) {
     std::vector<std::string> words;
-    std::istringstream text(command);
-    for (std::string word; std::getline(text, word, ' ');) {
-      if (word.empty()) continue;
+    for (const std::string& word : words_in(command, " ")) {
       std::error_code unknown;
       const bool is_own_program = words.empty() && word.find('/') != std::string::npos &&
                                   !word.starts_with('/') &&
@@ -207,7 +202,7 @@ class input_collector {
       const bool is_sent = has_file(word) && (is_own_program || exec::is_adapter_source(word));
       words.push_back(is_sent ? attach(adapter_file_set(word)) : word);
     }
-    return fmt::format("{}", fmt::join(words, " "));
+    return joined(words, {}, " ");
   }
 
   // The target is the adapter's command, and options.server names the servers, if any.

@@ -23,10 +23,7 @@ constexpr const char* expected_code_option = "expected code";
 template <class Options>
 exec::client_choice choice_of(const std::string& lock, const Options& options,
                               const std::string& target) {
-  const auto option = [&options](const char* name) {
-    const auto found = options.find(name);
-    return found == options.end() ? std::string() : found->second;
-  };
+  const auto option = [&options](const char* name) { return found_in(options, name); };
   const auto parsed = config::parse_target(target);
   return {.lock = lock,
           .file = option("client"),

@@ -13,21 +13,20 @@ namespace lockmark::cli {
 namespace {
 
 // Two commands that write the same file would otherwise share its temporary name.
-folder_lock lock_folder_of(const std::filesystem::path& file) {
-  return {file.parent_path(), std::chrono::seconds{2}};
+void with_folder_locked(const std::string& option, const std::filesystem::path& file, auto access) {
+  try {
+    const folder_lock lock(file.parent_path(), std::chrono::seconds{2});
+    access();
+  } catch (const file_error& e) {
+    throw usage_error("{}: {}", option, e.what());
+  }
 }
 
 }  // namespace
 
 output_file::output_file(std::string option, std::filesystem::path path)
     : option_(std::move(option)), path_(std::move(path)) {
-  if (path_.empty()) return;
-  try {
-    const folder_lock lock = lock_folder_of(path_);
-    check_writable(path_);
-  } catch (const file_error& e) {
-    throw usage_error("{}: {}", option_, e.what());
-  }
+  if (!path_.empty()) with_folder_locked(option_, path_, [this] { check_writable(path_); });
 }
 
 void output_file::remove_stale() const {
@@ -45,12 +44,7 @@ void output_file::replace_stale(const std::string& text) const {
 }
 
 void output_file::write(const std::string& text) const {
-  try {
-    const folder_lock lock = lock_folder_of(path_);
-    write_whole_file(path_, text);
-  } catch (const file_error& e) {
-    throw usage_error("{}: {}", option_, e.what());
-  }
+  with_folder_locked(option_, path_, [&] { write_whole_file(path_, text); });
 }
 
 bool save(const std::filesystem::path& file, const std::string& text) {

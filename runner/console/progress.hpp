@@ -37,6 +37,7 @@ class progress_display {
   time_point next_line_;
 };
 
+// The progress of a series of runs: one bar on a terminal, or lines in a log.
 class series_progress {
  public:
   series_progress(const std::string& command, bool quiet);

@@ -13,7 +13,6 @@
 #include <string_view>
 
 #include "harness/output/sheet/sheet.hpp"
-#include "harness/output/text/text.hpp"
 #include "harness/output/text/wrap.hpp"
 #include "runner/console/standard_streams.hpp"
 

@@ -1,4 +1,4 @@
-// Properties of an output stream: whether it is a terminal, its width and capabilities.
+// Prints to the standard streams, according to whether they are terminals and how wide they are.
 #pragma once
 
 #include <cstddef>

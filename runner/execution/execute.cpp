@@ -14,8 +14,6 @@
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
-#include "harness/engine/run/guarding.hpp"
-#include "harness/engine/run/run_job.hpp"
 #include "harness/job/connections.hpp"
 #include "harness/job/job_file.hpp"
 #include "harness/job/operations.hpp"
@@ -33,7 +31,6 @@
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
-#include "runner/servers/resolved_target.hpp"
 #include "runner/servers/transport.hpp"
 
 namespace lockmark::cli {
@@ -222,16 +219,6 @@ void check_history(const lock_kind& lock, const config::job& job) {
       lock.name);
 }
 
-// How many may hold a key, of a job that fits lock and workload.
-std::uint32_t checked_holders(const run_request& e, const lock_kind& lock,
-                              const workload_kind& workload, const option_values& options) {
-  run::check_fit(e.job, lock, workload);
-  const std::uint32_t holders = lock.holders == nullptr ? 1 : lock.holders(options);
-  run::check_guard(e.job, lock, holders);
-  if (e.history) check_history(lock, e.job);
-  return holders;
-}
-
 void check_rows(const lock_kind& lock, const config::job& job) {
   if (job.key_count() <= config::max_keys_with_rows) return;
   throw usage_error(
@@ -246,8 +233,7 @@ void check_rows(const lock_kind& lock, const config::job& job) {
 struct resolved_job {
   resolved_job(const catalogue& known, const resolved_target& where, run_request& e)
       : lock(lock_for(known, where, e.job)),
-        workload(known.workload(e.job.workload == "auto" ? known.natural_workload(lock, e.job)
-                                                         : e.job.workload)),
+        workload(known.workload_for(lock, e.job)),
         options(lock_options(lock, e.job)),
         needs_rows(lock.needs_rows != nullptr && lock.needs_rows(options)) {
     e.job.workload = workload.name;
@@ -257,7 +243,10 @@ struct resolved_job {
     if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows || e.job.writes());
     if (e.pacer != nullptr) e.job.stop_duration = e.job.stop_at_most = config::longest_duration;
     if (needs_rows) check_rows(lock, e.job);
-    holders = checked_holders(e, lock, workload, options);
+    run::check_fit(e.job, lock, workload);
+    if (lock.holders != nullptr) holders = lock.holders(options);
+    run::check_guard(e.job, lock, holders);
+    if (e.history) check_history(lock, e.job);
   }
 
   const lock_kind& lock;
@@ -265,7 +254,7 @@ struct resolved_job {
   option_values options;
   const bool needs_rows;
   std::optional<trace::summary> trace;
-  std::uint32_t holders = 1;
+  std::uint32_t holders = 1;  // how many may hold a key
 };
 
 std::string_view default_lock(const catalogue& known, const resolved_target& where,

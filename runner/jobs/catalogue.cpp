@@ -131,6 +131,10 @@ const workload_kind& catalogue::workload(std::string_view name) const {
   return find(workloads_, "workload", name);
 }
 
+const workload_kind& catalogue::workload_for(const lock_kind& lock, const config::job& job) const {
+  return workload(job.workload == "auto" ? natural_workload(lock, job) : job.workload);
+}
+
 std::string_view catalogue::natural_workload(const lock_kind& lock, const config::job& job) const {
   const bool needs_steps = job.has_steps() && !lock.has.has(feature::optimistic);
   const auto fits = [&](const workload_kind& w) {
@@ -198,11 +202,10 @@ std::vector<std::string> option_errors(const lock_kind& lock, const config::job&
   return errors;
 }
 
-std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
-                                                             const config::job& job) {
+option_values lock_options(const lock_kind& lock, const config::job& job) {
   if (const auto errors = option_errors(lock, job); !errors.empty())
     throw usage_error(config::error_list(errors));
-  std::map<std::string, std::string, std::less<>> all(job.options.begin(), job.options.end());
+  option_values all(job.options.begin(), job.options.end());
   for (const lock_option& o : lock.options) {
     const auto [place, is_new] = all.emplace(o.name, o.preset);
     if (!is_new) place->second = accepted_spelling(o, place->second).value_or("");

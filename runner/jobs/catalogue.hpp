@@ -28,6 +28,8 @@ class catalogue {
   const lock_kind& lock_for(const config::job& job) const;
   const workload_kind& workload(std::string_view name) const;
 
+  // The workload that the job names, or its natural one.
+  const workload_kind& workload_for(const lock_kind& lock, const config::job& job) const;
   // The meaning of the job's `workload: auto` for a lock.
   std::string_view natural_workload(const lock_kind& lock, const config::job& job) const;
 
@@ -63,7 +65,6 @@ std::vector<std::string> option_errors(const lock_kind& lock, const config::job&
 
 // Every option of the lock with its value: the job's, or the preset. Throws usage_error for an
 // unknown option or an invalid value.
-std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lock,
-                                                             const config::job& job);
+option_values lock_options(const lock_kind& lock, const config::job& job);
 
 }  // namespace lockmark::cli

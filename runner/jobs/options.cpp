@@ -1,11 +1,11 @@
 #include "runner/jobs/options.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 #include "drivers/exec/exec.hpp"
 #include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/job/redaction.hpp"
 
@@ -32,15 +32,12 @@ std::vector<std::string> command_options::lock_settings() const {
 
 std::vector<std::string> chosen_client::settings() const {
   std::vector<std::string> all{"lock=" + lock};
-  all.insert(all.end(), options.begin(), options.end());
+  all.append_range(options);
   return all;
 }
 
 chosen_client read_client(const std::string& given) {
-  std::error_code unreadable;
-  if (std::filesystem::is_regular_file(given, unreadable)) {
-    return {given, "exec/lock", {"options.client=" + given}};
-  }
+  if (has_file(given)) return {given, "exec/lock", {"options.client=" + given}};
   const std::string name = given.substr(0, given.find('@'));
   const std::string version = given.substr(std::min(name.size() + 1, given.size()));
   const std::vector<std::string> shipped = exec::shipped_clients();

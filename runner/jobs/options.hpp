@@ -38,6 +38,7 @@ struct output_options {
 // Whether this KEY=VALUE selects a lock other than an external client.
 bool sets_built_in_lock(const std::string& setting);
 
+// --client selects the user's adapter file or a shipped client as the lock.
 struct chosen_client {
   std::string name;  // as the user wrote it
   std::string lock;

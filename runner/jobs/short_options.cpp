@@ -68,6 +68,17 @@ std::uint64_t instances_for(std::uint64_t all, const config::job& job,
   return divisor;
 }
 
+// The settings agree with load.instances and load.clients in `later`, and a total that these rule
+// out is a usage_error.
+void add_clients(std::vector<std::string>& set, const std::string& clients, const config::job& job,
+                 const std::vector<std::string>& later) {
+  const std::uint64_t all = total_clients(clients);
+  const std::uint64_t instances = instances_for(all, job, later);
+  set.push_back(fmt::format("load.instances={}", instances));
+  set.push_back(fmt::format("load.clients={}", all / instances));
+  if (job.participants > instances) set.push_back(fmt::format("participants={}", instances));
+}
+
 // Only for the length of a run. A bare hold or wait could as well mean milliseconds.
 std::string in_seconds_if_bare(const std::string& time) {
   const bool bare = config::parse_number(time) && config::parse_duration(time + "s");
@@ -171,16 +182,6 @@ std::string setting_of(std::string_view option, std::string_view key, const std:
   return set;
 }
 
-std::vector<std::string> spread_clients(const std::string& clients, const config::job& job,
-                                        const std::vector<std::string>& later) {
-  const std::uint64_t all = total_clients(clients);
-  const std::uint64_t instances = instances_for(all, job, later);
-  std::vector<std::string> set{fmt::format("load.instances={}", instances),
-                               fmt::format("load.clients={}", all / instances)};
-  if (job.participants > instances) set.push_back(fmt::format("participants={}", instances));
-  return set;
-}
-
 std::string_view key_in(std::string_view setting) {
   return setting.substr(0, setting.find('='));
 }
@@ -222,10 +223,7 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
     set.push_back(setting_of(s.option, s.key, s.value));
   if (!given.rate.empty()) add_arrivals(set, read_arrivals(given.rate), job, later);
   add_stages(set, given, job, later);
-  if (!given.clients.empty()) {
-    const auto all = spread_clients(given.clients, job, later);
-    set.insert(set.end(), all.begin(), all.end());
-  }
+  if (!given.clients.empty()) add_clients(set, given.clients, job, later);
   if (!given.duration.empty()) add_duration(set, given.duration, later);
   return set;
 }

@@ -47,11 +47,6 @@ std::string_view key_in(std::string_view setting);
 std::vector<std::string> settings_of(const short_options& given, const config::job& job,
                                      const std::vector<std::string>& later);
 
-// The same for --clients alone. The settings agree with load.instances and load.clients in `later`,
-// and a total that these rule out is a usage_error.
-std::vector<std::string> spread_clients(const std::string& clients, const config::job& job,
-                                        const std::vector<std::string>& later);
-
 // Returns "KEY=VALUE". Throws a usage_error that names the option if the value is invalid.
 std::string setting_of(std::string_view option, std::string_view key, const std::string& value);
 

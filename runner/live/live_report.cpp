@@ -5,12 +5,12 @@
 #include <sched.h>
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 #include <utility>
 
 #include "harness/base/files.hpp"
 #include "harness/base/time/clock.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::cli {
@@ -115,14 +115,7 @@ void live_report::write(content now) {
 std::string file_url(const std::filesystem::path& file) {
   std::error_code no_working_directory;
   const std::filesystem::path whole = std::filesystem::absolute(file, no_working_directory);
-  std::string url = "file://";
-  for (const char c : whole.string()) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain =
-        std::isalnum(byte) != 0 || std::string_view("/-._~").find(c) != std::string_view::npos;
-    url += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
-  }
-  return url;
+  return "file://" + percent_encoded(whole.string(), "/-._~");
 }
 
 }  // namespace lockmark::cli

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <utility>
 
@@ -15,7 +14,6 @@
 namespace lockmark::cli {
 namespace {
 
-// The kinds of lockmark_violations_total, and their fields in run.json.
 // In one write: it may come from another thread, in the middle of a progress bar.
 void say(const std::string& sentence) {
   fmt::print(stderr, "{}lockmark: {}\n", screen_of(stderr).in_place ? "\r\033[K" : "", sentence);
@@ -35,8 +33,6 @@ prometheus_export::prometheus_export(const watching& given, std::string command,
   if (command_ == "gate" || std::ranges::none_of(arguments, is_alias))
     listen_option_ = "--prometheus";
 }
-
-prometheus_export::~prometheus_export() = default;
 
 void prometheus_export::start() {
   if (std::exchange(is_started_, true)) return;

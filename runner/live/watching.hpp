@@ -26,7 +26,6 @@ class prometheus_export {
   // `given` must outlive the object. `arguments` are those of the program.
   prometheus_export(const watching& given, std::string command, const std::string& target,
                     const std::vector<std::string>& arguments);
-  ~prometheus_export();
   prometheus_export(const prometheus_export&) = delete;
   prometheus_export& operator=(const prometheus_export&) = delete;
 

@@ -7,14 +7,12 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/job/job.hpp"
 #include "harness/job/job_keys.hpp"
 #include "harness/job/redaction.hpp"
 #include "harness/job/target/target.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/saving/folder_origin.hpp"
-#include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {
 

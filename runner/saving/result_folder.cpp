@@ -182,8 +182,7 @@ void result_folder::record_target(const std::string& name, const std::string& ta
 }
 
 void result_folder::record_file(const std::string& file) {
-  std::error_code unknown;
-  if (!std::filesystem::is_regular_file(file, unknown)) return;  // a pipe can be read only once
+  if (!has_file(file)) return;  // a pipe can be read only once
   record(index_.files, file, exec::sha256_of_file(file), "the file " + file);
 }
 
@@ -283,14 +282,10 @@ std::vector<report::recorded_run> result_folder::earlier_runs(const std::string&
 void result_folder::add_run(const std::string& row, std::uint64_t repetition,
                             const report::recorded_run& run) {
   index_.runs.push_back({row, repetition, run.name});
-  if (const std::string version = stored::value_named(run.provenance.server, "server.version");
-      !version.empty()) {
-    index_.servers[run.run.topology] = version;
-  }
-  if (const std::string version = stored::value_named(run.provenance.server, "client.version");
-      !version.empty()) {
-    index_.clients[report::name_of_lock(run)] = version;
-  }
+  const std::string server = stored::value_named(run.provenance.server, "server.version");
+  if (!server.empty()) index_.servers[run.run.topology] = server;
+  const std::string client = stored::value_named(run.provenance.server, "client.version");
+  if (!client.empty()) index_.clients[report::name_of_lock(run)] = client;
 }
 
 bool result_folder::save(const std::string& name, const std::string& text) {

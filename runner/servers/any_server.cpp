@@ -6,7 +6,6 @@
 
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
-#include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {
 

@@ -79,9 +79,7 @@ void complete_lock_names(const catalogue& known, const std::vector<std::string>&
     setting = "lock=" + given.locks.front();
   }
   std::vector<std::string> all;
-  for (const std::string& name : given.locks) {
-    std::ranges::move(full_names(known, name, targets), std::back_inserter(all));
-  }
+  for (const std::string& name : given.locks) all.append_range(full_names(known, name, targets));
   given.locks = distinct(all);
 }
 
@@ -120,9 +118,7 @@ config::job job_with_lock(const catalogue& known, const job_template& source,
 }
 
 void check_lock_patterns(const catalogue& known, const std::vector<std::string>& patterns) {
-  std::vector<std::string> all;
-  all.reserve(known.locks().size());
-  for (const lock_kind& lock : known.locks()) all.emplace_back(lock.name);
+  const auto all = distinct(known.locks(), [](const lock_kind& l) { return std::string(l.name); });
   for (const std::string& pattern : patterns) {
     const auto matches = [&pattern](const std::string& name) { return matches_any(pattern, name); };
     if (std::ranges::any_of(all, matches)) continue;

@@ -1,5 +1,5 @@
 // Matches the locks that the user has named with the targets. These may make a name without a
-// backend, such as "lua", unambiguous.
+// backend, such as "lua", unambiguous. Nothing that the user named is left out silently.
 #pragma once
 
 #include <set>

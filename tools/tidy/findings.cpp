@@ -24,7 +24,7 @@ std::vector<finding_rule> finding_rules() {
   // These read the text of users and of the kernel, or only lay a text out.
   const std::vector<std::string_view> with_other_texts{
       "harness/job/", "harness/measure/host/host.cpp", "program/commands/help/",
-      "runner/console/wrap.cpp"};
+      "runner/console/terminal.cpp"};
   return {
       {"id",
        std::regex(R"re((\b|_)id("\)|"\]|"\}\))?( [=!]= "|\.(starts_with|ends_with|find)\("))re"

@@ -21,7 +21,7 @@ const std::vector<reserved_decision>& reserved_decisions() {
       // The last three color a progress bar, a checklist and the direction of a change.
       {{"tone::good"},
        {"harness/output/verdict_view.cpp", "harness/output/text/style.hpp",
-        "runner/console/progress.cpp", "program/commands/doctor_report.cpp",
+        "runner/console/progress.cpp", "program/commands/command_doctor.cpp",
         "studies/table/comparison/changes.cpp"},
        "only a verdict is green: use report::tone_of()"},
       {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},

@@ -18,15 +18,6 @@
 namespace lockmark::doctor {
 namespace {
 
-struct exercise_plan {
-  std::string run_id;
-  features has;
-  safety promises = safety::none;
-  std::uint32_t holders = 1;  // how many clients may hold the key at once; 0: any number
-  bool with_readers = false;
-  duration session_timeout{};
-};
-
 using namespace std::chrono_literals;
 
 constexpr duration step_timeout = 8s;

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
 #include "harness/base/process/interrupts.hpp"
 #include "harness/engine/housekeeping/limits.hpp"
@@ -26,9 +27,8 @@ constexpr duration silent_after = std::chrono::seconds{1};
 
 std::uint64_t growth_of(const std::string& name, const server_counters& before,
                         const server_counters& after) {
-  const std::uint64_t from = before.contains(name) ? before.at(name) : 0;
-  const std::uint64_t to = after.contains(name) ? after.at(name) : 0;
-  return to - std::min(from, to);
+  const std::uint64_t to = found_in(after, name);
+  return to - std::min(found_in(before, name), to);
 }
 
 // Ends the calls on a loop when the user interrupts them, unless they finish promptly and so can
@@ -169,7 +169,6 @@ void housekeeper::restart_round_count() {
 // Other clients can only add to a difference, so the smaller of two is the better estimate.
 task<counter_overhead> housekeeper::measure_overhead(std::function<task<server_counters>()> read) {
   std::array<server_counters, 4> readings;
-  std::exception_ptr failure;
   co_await take_turn();
   try {
     for (std::size_t n = 0; n < readings.size(); ++n) {
@@ -177,10 +176,10 @@ task<counter_overhead> housekeeper::measure_overhead(std::function<task<server_c
       readings.at(n) = co_await read();
     }
   } catch (...) {
-    failure = std::current_exception();
+    end_turn();
+    throw;
   }
   end_turn();
-  if (failure) std::rethrow_exception(failure);
   counter_overhead overhead;
   for (const auto& counter : readings.back()) {
     const std::string& name = counter.first;

@@ -34,6 +34,7 @@ struct cluster_change {
   std::string reason{};
 };
 
+// Turns a series of cluster inspections into events: failovers and defects.
 class cluster_log {
  public:
   // Adds the result of an inspection that lasted from `began` to `ended`.

@@ -11,7 +11,12 @@
 
 namespace lockmark::run {
 
-// Later orders, as bytes over the same socket.
+// Descriptor numbers in a participant's process.
+inline constexpr int control_fd = 3;
+inline constexpr int common_memory_fd = 4;
+inline constexpr int own_memory_fd = 5;
+
+// Later orders, as bytes over control_fd, a socket.
 enum class order : char { go = 'g', stop = 's', hurry = 'h', close = 'c' };
 
 // The option that carries the URL of a second target to participants. Options are never saved.

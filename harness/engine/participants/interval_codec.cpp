@@ -69,6 +69,10 @@ class interval_decoder {
   byte_reader in_;
 };
 
+void pass_numbers(auto& bytes, auto&... each) {
+  (bytes.pass(each), ...);
+}
+
 void pass(interval_encoder& out, const histogram& h) {
   const auto counts = h.counts();
   std::uint64_t used = 0;
@@ -119,10 +123,7 @@ void pass(interval_decoder& in, std::optional<histogram>& h) {
 }
 
 void pass(interval_encoder& out, const error_counts& errors) {
-  out.number(errors.unlisted);
-  out.number(errors.failed_renewals);
-  out.number(errors.failed_ns);
-  out.number(errors.hung_clients);
+  pass_numbers(out, errors.unlisted, errors.failed_renewals, errors.failed_ns, errors.hung_clients);
   out.number(errors.texts.size());
   for (const error_counts::entry& e : errors.texts) {
     out.text(e.text);
@@ -132,10 +133,7 @@ void pass(interval_encoder& out, const error_counts& errors) {
 }
 
 void pass(interval_decoder& in, error_counts& errors) {
-  errors.unlisted = in.number();
-  errors.failed_renewals = in.number();
-  errors.failed_ns = in.number();
-  errors.hung_clients = in.number();
+  pass_numbers(in, errors.unlisted, errors.failed_renewals, errors.failed_ns, errors.hung_clients);
   for (std::uint64_t n = in.number(); n > 0; --n) {
     const std::string_view cause = in.text();
     const std::uint64_t count = in.number();
@@ -164,23 +162,21 @@ void pass_counts(Bytes& bytes, Tally& counts, counter last) {
 
 template <class Bytes, class Unchecked>
 void pass_unchecked(Bytes& bytes, Unchecked& u) {
-  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
-  numbers(u.grants, u.in_flight_ns, u.longest_wait_ns);
+  pass_numbers(bytes, u.grants, u.in_flight_ns, u.longest_wait_ns);
   pass_list(bytes, u.clients, [&](auto& c) {
-    numbers(c.number, c.grants, c.failed, c.failed_wait_ns);
-    pass_list(bytes, c.responses, [&](auto& b) { numbers(b.value_ns, b.count); });
+    pass_numbers(bytes, c.number, c.grants, c.failed, c.failed_wait_ns);
+    pass_list(bytes, c.responses, [&](auto& b) { pass_numbers(bytes, b.value_ns, b.count); });
   });
-  pass_list(bytes, u.grant_spans, [&](auto& s) { numbers(s.first_ns, s.last_ns); });
-  pass_list(bytes, u.finished, [&](auto& f) { numbers(f.due_ns, f.took_ns, f.granted, f.count); });
-  pass_list(bytes, u.dirty_keys, numbers);
+  pass_list(bytes, u.grant_spans, [&](auto& s) { pass_numbers(bytes, s.first_ns, s.last_ns); });
+  pass_list(bytes, u.finished,
+            [&](auto& f) { pass_numbers(bytes, f.due_ns, f.took_ns, f.granted, f.count); });
+  pass_list(bytes, u.dirty_keys, [&](auto& key) { bytes.pass(key); });
 }
 
 template <class Bytes, class Interval>
 void pass_steps_and_operations(Bytes& bytes, Interval& i) {
-  bytes.pass(i.deadlock_victims);
-  bytes.pass(i.work_pool_wait_ns);
   std::uint64_t operations = i.operations.size();
-  bytes.pass(operations);
+  pass_numbers(bytes, i.deadlock_victims, i.work_pool_wait_ns, operations);
   if constexpr (!std::is_const_v<Interval>) {
     if (operations > config::max_operations) {
       throw std::runtime_error("a participant's measurement record has too many operations");
@@ -196,43 +192,44 @@ void pass_steps_and_operations(Bytes& bytes, Interval& i) {
 // Extends the lists that precede it, so that the parts of earlier versions remain readable.
 template <class Bytes, class Interval>
 void pass_waits(Bytes& bytes, Interval& i) {
-  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
   const auto failures = [&bytes](auto& times) {
     pass(bytes, times.refused);
     pass(bytes, times.others);
   };
   for (auto* each : {&i.failed_response, &i.failed_service}) {
     failures(each->times);
-    numbers(each->in_doubt_ns);
+    pass_numbers(bytes, each->in_doubt_ns);
   }
   pass(bytes, i.overruns);
-  numbers(i.late_grants, i.longest_uncounted.value_ns, i.longest_uncounted.censored);
+  pass_numbers(bytes, i.late_grants, i.longest_uncounted.value_ns, i.longest_uncounted.censored);
   for (auto& o : i.operations) {
     failures(o.failed);
-    numbers(o.longest_uncounted.value_ns, o.longest_uncounted.censored);
+    pass_numbers(bytes, o.longest_uncounted.value_ns, o.longest_uncounted.censored);
   }
   for (auto& c : i.unchecked.clients) {
-    numbers(c.waited_ns);
+    pass_numbers(bytes, c.waited_ns);
     for (auto* buckets : {&c.refusals, &c.other_failures}) {
-      pass_list(bytes, *buckets, [&](auto& b) { numbers(b.value_ns, b.count); });
+      pass_list(bytes, *buckets, [&](auto& b) { pass_numbers(bytes, b.value_ns, b.count); });
     }
   }
-  for (auto& f : i.unchecked.finished) numbers(f.refused);
+  for (auto& f : i.unchecked.finished) pass_numbers(bytes, f.refused);
 }
 
 template <class Bytes, class Interval>
 void pass_writes(Bytes& bytes, Interval& i) {
-  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
   auto& w = i.writes;
-  std::apply(numbers, w.endings.counts);
+  for (auto& n : w.endings.counts) bytes.pass(n);
   pass_list(bytes, w.finished, [&](auto& f) {
-    numbers(f.whole.due_ns, f.whole.took_ns, f.whole.granted, f.whole.refused, f.is_commit);
+    pass_numbers(bytes, f.whole.due_ns, f.whole.took_ns, f.whole.granted, f.whole.refused,
+                 f.is_commit);
   });
-  for (auto& o : i.operations) std::apply(numbers, o.writes.counts);
+  for (auto& o : i.operations) {
+    for (auto& n : o.writes.counts) bytes.pass(n);
+  }
   for (auto* times : {&w.operation, &w.calls, &w.failed.refused, &w.failed.others})
     pass(bytes, *times);
-  numbers(w.retries, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
-          w.doubtful_rows);
+  pass_numbers(bytes, w.retries, w.pool_wait_ns, w.commits, w.last_commit_ns, w.acknowledged_rows,
+               w.doubtful_rows);
   pass(bytes, w.conflicts);
 }
 
@@ -247,19 +244,15 @@ void pass_roles(Bytes& bytes, Interval& i) {
     pass_counts(bytes, role.counts, counter::dropped);
     pass(bytes, role.failed.refused);
     pass(bytes, role.failed.others);
-    bytes.pass(role.longest_uncounted.value_ns);
-    bytes.pass(role.longest_uncounted.censored);
+    pass_numbers(bytes, role.longest_uncounted.value_ns, role.longest_uncounted.censored);
   }
 }
 
 template <class Bytes, class Visit>
 void pass_numbers_of_visit(Bytes& bytes, Visit& v) {
-  bytes.pass(v.instance);
-  for (auto* n : {&v.since_ns, &v.calls.acquires, &v.calls.acquire_ns, &v.calls.releases})
-    bytes.pass(*n);
   std::int64_t unused = 0;  // the parts that earlier versions saved have a number here
-  bytes.pass(unused);
-  bytes.pass(v.calls.silent_ns);
+  pass_numbers(bytes, v.instance, v.since_ns, v.calls.acquires, v.calls.acquire_ns,
+               v.calls.releases, unused, v.calls.silent_ns);
 }
 
 void pass(interval_encoder& out, const node_visits& visits) {
@@ -284,8 +277,7 @@ constexpr std::uint64_t most_recorded_nodes = 4096;
 template <class Bytes, class Node>
 void pass_node(Bytes& bytes, Node& node) {
   pass(bytes, node.latency);
-  bytes.pass(node.errors);
-  bytes.pass(node.longest_failure_ns);
+  pass_numbers(bytes, node.errors, node.longest_failure_ns);
 }
 
 void pass(interval_encoder& out, const totals_by_node& nodes) {
@@ -306,21 +298,14 @@ void pass(interval_decoder& in, totals_by_node& nodes) {
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
-  bytes.pass(i.start_ns);
-  bytes.pass(i.end_ns);
+  pass_numbers(bytes, i.start_ns, i.end_ns);
   for (std::size_t s = 0; s < static_cast<std::size_t>(series::pool_wait); ++s)
     pass(bytes, i.durations[s]);
   pass_counts(bytes, i.counts, last_leading_counter);
   auto& t = i.sent;
-  for (auto* n : {&t.commands, &t.round_trips, &t.bytes_out, &t.bytes_in, &t.wakeups, &t.reconnects,
-                  &t.pipe_ns, &t.late_renewals}) {
-    bytes.pass(*n);
-  }
-  pass_list(bytes, i.freezes, [&bytes](auto& f) {
-    bytes.pass(f.from_ns);
-    bytes.pass(f.for_ns);
-    bytes.pass(f.worker);
-  });
+  pass_numbers(bytes, t.commands, t.round_trips, t.bytes_out, t.bytes_in, t.wakeups, t.reconnects,
+               t.pipe_ns, t.late_renewals);
+  pass_list(bytes, i.freezes, [&](auto& f) { pass_numbers(bytes, f.from_ns, f.for_ns, f.worker); });
   // The parts that earlier versions saved end at one of these two points.
   if (bytes.at_end()) return;
   pass(bytes, i.errors);

@@ -17,7 +17,6 @@
 #include "harness/engine/load/worker.hpp"
 #include "harness/engine/participants/interval_codec.hpp"
 #include "harness/engine/participants/shared_memory.hpp"
-#include "harness/engine/participants/spawn.hpp"
 
 namespace lockmark::run {
 namespace {

@@ -9,7 +9,7 @@
 #include "harness/analysis/result.hpp"
 #include "harness/base/process/process.hpp"
 #include "harness/engine/participants/remote.hpp"
-#include "harness/engine/run/guarding.hpp"
+#include "harness/engine/run/run_job.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -21,18 +21,13 @@ constexpr duration exit_poll_interval = 1ms;
 constexpr duration wake_after = 2s;
 constexpr duration kill_after = 10s;
 
-common_layout common_layout_for(const config::job& job) {
-  const bool guarded = job.guard != config::guard_kind::none;
-  return {guarded ? job.key_count() : 0};
-}
-
 }  // namespace
 
 process_worker_pool::process_worker_pool(const real_clock& clock, const process_pool_setup& who)
     : clock_(clock),
       program_(who.program),
       participants_(who.job.participants),
-      layout_(common_layout_for(who.job)),
+      layout_{who.job.guard == config::guard_kind::none ? 0 : who.job.key_count()},
       memory_(layout_.bytes()) {
   check_guard(who.job, who.lock, who.holders);
   new (memory_.data()) common_block;
@@ -80,7 +75,7 @@ void process_worker_pool::start() {
 void process_worker_pool::look_for_the_dead() {
   std::vector<pollfd> watched;
   for (const auto& m : members_) {
-    const bool there = m->started() && !m->over();
+    const bool there = m->is_running();
     watched.push_back({there ? m->process().ended_fd() : -1, POLLIN, 0});
     if (!there || watched.back().fd >= 0) continue;
     // The kernel has no pidfds.
@@ -111,21 +106,18 @@ std::exception_ptr process_worker_pool::failure() {
 
 bool process_worker_pool::all_ready() {
   look_for_the_dead();
-  return std::all_of(members_.begin(), members_.end(),
-                     [](const auto& m) { return m->was_ready(); });
+  return std::ranges::all_of(members_, &remote::was_ready);
 }
 
 bool process_worker_pool::all_quiet() {
   look_for_the_dead();
   if (stopped_at_) wake_the_stopped();
-  return std::all_of(members_.begin(), members_.end(), [](const auto& m) {
-    return !m->started() || m->over() || m->state() >= standing::quiet;
-  });
+  return std::ranges::none_of(members_, &remote::is_busy);
 }
 
 bool process_worker_pool::kill_the_stuck() {
   for (const auto& m : members_) {
-    if (m->started() && !m->over() && m->state() < standing::quiet) kill(*m);
+    if (m->is_busy()) kill(*m);
   }
   return true;
 }
@@ -134,9 +126,9 @@ bool process_worker_pool::kill_the_stuck() {
 void process_worker_pool::wake_the_stopped() {
   const time_point now = clock_.now();
   for (const auto& m : members_) {
-    if (!m->started() || m->over() || m->state() >= standing::quiet) continue;
+    if (!m->is_busy()) continue;
     const time_point heard = std::max(*stopped_at_, from_ns(m->promised_ns()));
-    if (now - heard > wake_after) m->process().resume();
+    if (now - heard > wake_after) m->resume();
     if (now - heard > kill_after) kill(*m);
   }
 }
@@ -150,7 +142,7 @@ void process_worker_pool::stop() {
   if (!stopped_at_) stopped_at_ = clock_.now();
   for (const auto& m : members_) {
     m->tell(order::stop);
-    if (m->started()) m->process().resume();
+    if (m->started()) m->resume();
   }
 }
 
@@ -165,13 +157,12 @@ void process_worker_pool::close() {
 task<bool> process_worker_pool::join(loop& controller, duration patience) {
   const time_point since = controller.now();
   closing_progress closing(members(), since);
-  const auto is_over = [](const auto& m) { return !m->started() || m->over(); };
-  while (!std::all_of(members_.begin(), members_.end(), is_over)) {
+  while (std::ranges::any_of(members_, &remote::is_running)) {
     const duration waited = controller.now() - since;
     const bool is_stuck = closing.idle(controller.now()) >= patience;
     for (const auto& m : members_) {
-      if (is_over(m)) continue;
-      if (waited > wake_after) m->process().resume();
+      if (!m->is_running()) continue;
+      if (waited > wake_after) m->resume();
       if (!is_stuck) continue;
       if (ended_by_force_.empty()) {
         ended_by_force_ = fmt::format(
@@ -255,7 +246,7 @@ pid_t process_worker_pool::pid(std::uint32_t participant) const {
 
 bool process_worker_pool::lives(std::uint32_t participant) const {
   const remote& m = *members_.at(participant);
-  return m.started() && !m.over() && !m.death_was_expected();
+  return m.is_running() && !m.death_was_expected();
 }
 
 std::int64_t process_worker_pool::holding(std::uint32_t participant) const {
@@ -271,18 +262,18 @@ time_point process_worker_pool::kill(remote& m) {
   const time_point before = clock_.now();
   if (m.over()) return before;
   m.expect_death(before);
-  m.process().kill();
+  m.kill();
   return before;
 }
 
 time_point process_worker_pool::pause(std::uint32_t participant) {
   const time_point before = clock_.now();
-  members_.at(participant)->process().pause();
+  members_.at(participant)->pause();
   return before;
 }
 
 void process_worker_pool::resume(std::uint32_t participant) {
-  members_.at(participant)->process().resume();
+  members_.at(participant)->resume();
 }
 
 task<std::optional<time_point>> process_worker_pool::send(loop&, std::uint32_t participant,

@@ -3,11 +3,43 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <iterator>
 #include <new>
+#include <sstream>
+#include <system_error>
+#include <vector>
 
+#include "harness/base/files.hpp"
 #include "harness/engine/participants/interval_codec.hpp"
 
 namespace lockmark::run {
+namespace {
+
+constexpr std::chrono::milliseconds signal_time_limit{200};
+
+std::vector<pid_t> child_processes(pid_t parent) {
+  std::vector<pid_t> all;
+  std::error_code gone;
+  const std::string threads = "/proc/" + std::to_string(parent) + "/task";
+  for (const auto& thread : std::filesystem::directory_iterator(threads, gone)) {
+    std::istringstream listed(readable_text(thread.path() / "children"));
+    all.insert(all.end(), std::istream_iterator<pid_t>{listed}, {});
+  }
+  return all;
+}
+
+// An external client is a process group below a guard process. The guard keeps running, so that it
+// can still kill the client if lockmark dies.
+void signal_external_clients(pid_t participant, int number) {
+  for (const pid_t guard : child_processes(participant)) {
+    for (const pid_t client : child_processes(guard)) ::kill(-client, number);
+  }
+}
+
+}  // namespace
 
 remote::remote(assignment task, bool optimistic)
     : task_(std::move(task)),
@@ -20,13 +52,45 @@ remote::remote(assignment task, bool optimistic)
 }
 
 void remote::start(const std::string& program, int common_memory) {
-  process_ = std::make_unique<participant_process>(program, common_memory, memory_.fd());
-  send_text(process_->control(), to_text(task_));  // if it is already gone, its death is noticed
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+    throw std::system_error(errno, std::generic_category(),
+                            "cannot create a socket for a participant");
+  }
+  unique_fd ours{ends[0]}, theirs{ends[1]};
+  process_ = child_process({.program = program,
+                            .arguments = {"participant"},
+                            .name = "lockmark",
+                            .descriptors = {{STDIN_FILENO, child_options::null_device},
+                                            {STDOUT_FILENO, child_options::null_device},
+                                            {control_fd, theirs.get()},
+                                            {common_memory_fd, common_memory},
+                                            {own_memory_fd, memory_.fd()}}});
+  theirs.reset();
+  control_ = std::move(ours);
+  send_text(control_.get(), to_text(task_));  // if it is already gone, its death is noticed
+}
+
+void remote::kill() {
+  process_.signal(SIGKILL);
+  process_.exits_within(signal_time_limit);
+}
+
+void remote::pause() {
+  if (process_.exits_within({})) return;
+  process_.signal(SIGSTOP);
+  signal_external_clients(process_.pid(), SIGSTOP);
+  process_.stops_within(signal_time_limit);
+}
+
+void remote::resume() {
+  if (process_.exits_within({})) return;
+  signal_external_clients(process_.pid(), SIGCONT);
+  process_.signal(SIGCONT);
 }
 
 void remote::tell(order what) {
-  if (process_ == nullptr || over_) return;
-  send(process_->control(), &what, sizeof what, MSG_NOSIGNAL | MSG_DONTWAIT);
+  if (is_running()) send(control_.get(), &what, sizeof what, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 void remote::expect_death(time_point at) {

@@ -1,16 +1,19 @@
 // One participant as lockmark sees it: its process, its data, and the end of its history.
 //
 // Reads its memory, never waits for it, and writes only orders and its own read positions.
+//
+// It is lockmark itself, exec'ed in a process group of its own, so that a terminal's Ctrl-C does
+// not reach it. When the thread that started it ends, for whatever reason, the kernel kills it.
 #pragma once
 
 #include <exception>
 #include <memory>
 #include <string>
 
+#include "harness/base/process/child_process.hpp"
 #include "harness/engine/load/worker_pool.hpp"
 #include "harness/engine/participants/assignment.hpp"
 #include "harness/engine/participants/shared_memory.hpp"
-#include "harness/engine/participants/spawn.hpp"
 #include "harness/measure/check/cut_history.hpp"
 
 namespace lockmark::run {
@@ -20,12 +23,21 @@ class remote final : public pool_member {
   // `optimistic`: the lock is.
   remote(assignment task, bool optimistic);
 
-  // Starts the process and sends its assignment.
+  // Executes `program participant` and sends its assignment. Throws std::system_error if it cannot.
+  // The destructor kills the process if it is still running, and reaps it.
   void start(const std::string& program, int common_memory);
-  bool started() const { return process_ != nullptr; }
-  // REQUIRES: started().
-  participant_process& process() { return *process_; }
-  const participant_process& process() const { return *process_; }
+  bool started() const { return static_cast<bool>(control_); }
+  bool is_running() const { return started() && !over_; }
+  // Whether it may still have attempts in flight.
+  bool is_busy() const { return is_running() && state() < standing::quiet; }
+  // REQUIRES for these four: started().
+  child_process& process() { return process_; }
+  // Sends SIGKILL and waits until it has taken effect, 200 ms at most.
+  void kill();
+  // The same with SIGSTOP.
+  void pause();
+  void resume();
+
   void tell(order what);
 
   // Reads the data handed over so far.
@@ -73,7 +85,8 @@ class remote final : public pool_member {
   shared_memory memory_;
   check::event_reader events_;
   record_reader intervals_;
-  std::unique_ptr<participant_process> process_;
+  unique_fd control_;      // this side of its control_fd
+  child_process process_;  // killed before its socket closes
 
   check::journal journal_;
   run::recorder recorder_{false};

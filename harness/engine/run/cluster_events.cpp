@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <optional>
 
 #include "harness/api/external_session.hpp"
@@ -23,7 +22,7 @@ constexpr duration failover_lead = std::chrono::seconds{1};
 constexpr duration split_lead = std::chrono::seconds{5};
 
 double seconds_into_window(const result& r, time_point at) {
-  return std::chrono::duration<double>(at - from_ns(r.window_start_ns)).count();
+  return to_seconds(at - from_ns(r.window_start_ns));
 }
 
 // Faults on clients and on their connections cannot change the cluster. A user's command may be
@@ -192,9 +191,8 @@ void add_resource_changes(result& r, const std::vector<housekeeping::cluster_cha
     }
   }
   // Of the job's faults, only a user's command can reach these servers.
-  std::vector<faults::infliction> commands;
-  std::ranges::copy_if(injected, std::back_inserter(commands),
-                       [](const faults::infliction& f) { return f.kind == "run_command"; });
+  std::vector<faults::infliction> commands = injected;
+  std::erase_if(commands, [](const faults::infliction& f) { return f.kind != "run_command"; });
   const auto unplanned = record_unplanned(r, named, commands, is_still_split);
   if (unplanned.empty()) return;
   const bool needs_cause =

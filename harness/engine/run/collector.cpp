@@ -46,7 +46,9 @@ void collector::collect() {
       waiting_[i].push_back(std::move(full));
     }
   }
-  merge_whole_intervals();
+  for (std::int64_t end_ns = next_end_ns(); end_ns != window::never; end_ns = next_end_ns()) {
+    merge_until(end_ns);
+  }
 }
 
 bool collector::is_up_to_date(std::int64_t at_ns) const {
@@ -58,12 +60,6 @@ std::uint64_t collector::owner_changes() const {
   const coverage& covered = reader_.checker().coverage_so_far();
   if (!covered.is_partial() || seen == 0) return seen;
   return static_cast<std::uint64_t>(static_cast<double>(seen) / covered.grant_share());
-}
-
-void collector::merge_whole_intervals() {
-  for (std::int64_t end_ns = next_end_ns(); end_ns != window::never; end_ns = next_end_ns()) {
-    merge_until(end_ns);
-  }
 }
 
 // The end of the next interval that all workers have measured; never: not yet. Dead workers are not

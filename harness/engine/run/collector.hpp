@@ -60,7 +60,6 @@ class collector {
   void fill(result& into) const;
 
  private:
-  void merge_whole_intervals();
   std::int64_t next_end_ns() const;
   void merge_until(std::int64_t end_ns);
   void take(const interval& whole);

@@ -229,7 +229,7 @@ void run_controller::run_tick(phase now, time_point since) {
     pool_.fetch();  // the buffers of participants are small
   }
   if (ticks_ % ticks_per_progress != 0) return;
-  const double elapsed_s = std::chrono::duration<double>(loop_.now() - since).count();
+  const double elapsed_s = to_seconds(loop_.now() - since);
   watch_->look(now, elapsed_s, now == phase::measuring ? done_fraction(elapsed_s) : 0);
 }
 
@@ -496,12 +496,11 @@ bool run_controller::server_is_lost() const {
 // Deliberate disturbances of the run. The mark of an active one extends a little into the future,
 // so that the next look still finds it active.
 void run_controller::mark_faults(result& r) const {
-  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
   r.marks.clear();
   for (const faults::infliction& f : faults_.all()) {
     const duration lasted = f.over ? f.lasted : loop_.now() - f.began + 2s;
     r.marks.push_back(
-        {seconds(f.began - from_ns(r.window_start_ns)), seconds(lasted), f.kind, f.text});
+        {to_seconds(f.began - from_ns(r.window_start_ns)), to_seconds(lasted), f.kind, f.text});
   }
   std::ranges::sort(r.marks, {}, &mark::at_s);
 }
@@ -578,12 +577,11 @@ bool run_controller::give_up_on_clients(result& r) {
 double run_controller::done_fraction(double elapsed_s) const {
   const auto share = [](double part, double whole) { return whole > 0 ? part / whole : 1.0; };
   const auto counted = static_cast<double>(collector_->sum(&gauges::counted));
-  const double by_time =
-      share(elapsed_s, std::chrono::duration<double>(job_.stop_duration).count());
+  const double by_time = share(elapsed_s, to_seconds(job_.stop_duration));
   const double by_samples = share(counted, static_cast<double>(job_.stop_samples));
   const double by_changes = share(static_cast<double>(collector_->owner_changes()),
                                   static_cast<double>(job_.stop_owner_changes));
-  const double by_cap = share(elapsed_s, std::chrono::duration<double>(job_.stop_at_most).count());
+  const double by_cap = share(elapsed_s, to_seconds(job_.stop_at_most));
   return std::min(1.0, std::max(by_cap, std::min({by_time, by_samples, by_changes})));
 }
 

@@ -19,8 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration first_contact_within = housekeeping::contact_timeout;
-
 // For a lock that does not have the rows. Its sentence is empty if there is nothing to warn of.
 finding separate_transaction_warning(const lock_kind& lock, const description& rows_server) {
   const auto level =
@@ -106,7 +104,7 @@ task<server_counters> run_controller::read_counters(duration within) {
 }
 
 task<void> run_controller::open() {
-  const server_counters at_rest = co_await read_counters(first_contact_within);
+  const server_counters at_rest = co_await read_counters(housekeeping::contact_timeout);
   co_await measure_idle_cpu(at_rest);
   resources_ = resource_meter(at_rest);
   connections_before_load_ = found_in(at_rest, "now.connections");
@@ -116,8 +114,9 @@ task<void> run_controller::open() {
   tick_at_ = loop_.now();
   const time_point since = tick_at_;
   awake_time without_login(since);
-  const duration login_within = std::max<duration>(first_contact_within, job_.give_up_after) +
-                                time_to_start(setup_.external.has_value()) + calls_.patience();
+  const duration login_within =
+      std::max<duration>(housekeeping::contact_timeout, job_.give_up_after) +
+      time_to_start(setup_.external.has_value()) + calls_.patience();
   for (std::int64_t connected = 0; !pool_.all_ready();) {
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
     if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
@@ -131,16 +130,16 @@ task<void> run_controller::open() {
   }
   // Workers that failed are also ready: they have nothing left to open.
   if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
-  server_before_ = co_await read_counters(first_contact_within);
+  server_before_ = co_await read_counters(housekeeping::contact_timeout);
 }
 
 // Rethrows why a session could not open, with the number of clients connected by then.
 void run_controller::throw_with_count(const std::exception_ptr& why, duration elapsed) const {
   const std::int64_t connected = collector_->sum(&gauges::connected);
   if (connected == 0) std::rethrow_exception(why);
-  housekeeping::rethrow_with(
-      why, fmt::format("{} of {} clients had connected after {:.1f} s", connected,
-                       job_.clients_in_all(), std::chrono::duration<double>(elapsed).count()));
+  housekeeping::rethrow_with(why,
+                             fmt::format("{} of {} clients had connected after {:.1f} s", connected,
+                                         job_.clients_in_all(), to_seconds(elapsed)));
 }
 
 }  // namespace lockmark::run

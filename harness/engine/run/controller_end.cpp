@@ -17,7 +17,6 @@
 #include "harness/engine/run/cluster_events.hpp"
 #include "harness/engine/run/controller.hpp"
 #include "harness/engine/run/final_probe.hpp"
-#include "harness/job/faults/injector.hpp"
 #include "harness/measure/logged_errors.hpp"
 
 namespace lockmark::run {
@@ -134,7 +133,7 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   connections_after_load_ = found_in(after, "now.connections");
   if (!after.empty()) r.server_replied = true;
   resources_.see(after);
-  r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
+  r.server_counted_s = to_seconds(loop_.now() - went_);
   for (const auto& [name, sum] : watch_->sampled_waits()) r.server[name] = sum;
   r.server_did = take_report(r.server);
   if (!setup_.lock.has.has(feature::optimistic) || job_.writes()) co_return;
@@ -207,7 +206,7 @@ task<void> run_controller::check_progress(result& r) {
   const time_point began = loop_.now();
   auto probe = probe_suspects(loop_, setup_, r, [this, began] {
     pool_.fetch();
-    watch_->look(phase::probing, std::chrono::duration<double>(loop_.now() - began).count(), 0);
+    watch_->look(phase::probing, to_seconds(loop_.now() - began), 0);
   });
   const time_point by = began + 2 * (max_probe_wait + job_.command_timeout);
   try {
@@ -305,9 +304,7 @@ void run_controller::draw_conclusions(result& r) {
   // A run that ended early has its reason already.
   const bool was_cut =
       r.how != ending::complete || (setup_.seen_enough != nullptr && setup_.seen_enough->load());
-  if (!was_cut) {
-    r.shortfalls.insert(r.shortfalls.end(), faults_.missed().begin(), faults_.missed().end());
-  }
+  if (!was_cut) r.shortfalls.append_range(faults_.missed());
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
   if (!job_.stages.empty()) count_backlog(stages_, r);

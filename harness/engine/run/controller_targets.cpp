@@ -131,7 +131,7 @@ task<void> run_controller::load_rows(run_target& t) {
     // A fast server takes several batches between two of the regular checks.
     co_await keeper.check_quota_now();
     if (const std::string why = stop_reason(); !why.empty()) throw usage_error(why);
-    watch_->look(phase::loading, std::chrono::duration<double>(loop_.now() - since).count(),
+    watch_->look(phase::loading, to_seconds(loop_.now() - since),
                  static_cast<double>(from) / static_cast<double>(rows));
     const auto until = static_cast<std::uint32_t>(std::min(rows, from + rows_per_call));
     const time_point by = loop_.now() + creating_within;

@@ -9,7 +9,6 @@
 #include "harness/base/process/descriptors.hpp"
 #include "harness/base/process/process.hpp"
 #include "harness/engine/run/run_job.hpp"
-#include "harness/job/key_load.hpp"
 #include "harness/job/operations.hpp"
 #include "harness/job/target/url.hpp"
 

@@ -1,4 +1,5 @@
-// Summarizes a job as the load that drivers compare with their servers' limits.
+// Summarizes a job as the load that drivers compare with their servers' limits, and
+// estimates how many clients an open loop keeps busy.
 #pragma once
 
 #include <cstdint>

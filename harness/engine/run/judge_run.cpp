@@ -82,8 +82,7 @@ double requested_per_s(const result& r) {
   if (!r.stages.empty()) {
     double arrivals = 0;
     for (const stage_result& s : r.stages) {
-      arrivals += (s.offered.from_per_s + s.offered.to_per_s) / 2 *
-                  std::chrono::duration<double>(s.offered.length).count();
+      arrivals += (s.offered.from_per_s + s.offered.to_per_s) / 2 * to_seconds(s.offered.length);
     }
     const auto cycles = static_cast<double>(std::max<std::uint64_t>(1, r.job.cycles));
     per_s = arrivals * cycles / r.window_s();
@@ -117,9 +116,7 @@ void measure_delivery(result& r) {
   const std::uint32_t holders = r.lock_has.has(feature::optimistic) ? 0 : r.holders;
   arrival_load load = arrival_load_of(r.job, holders);
   m.clients_for_waiters = clients_for_waiters(r.job, holders);
-  if (r.trace && r.trace->mean_hold) {
-    load.hold_s = std::chrono::duration<double>(*r.trace->mean_hold).count();
-  }
+  if (r.trace && r.trace->mean_hold) load.hold_s = to_seconds(*r.trace->mean_hold);
   m.least_clients = busy_clients(load, r.idle_latency);
 }
 
@@ -312,7 +309,7 @@ stability stability_of(const std::vector<timeline_point>& timeline) {
     p50s.push_back(static_cast<double>(p.response_p50.value_ns));
     points.push_back(p.response_p50);
   }
-  const double each_s = std::chrono::duration<double>(interval_length).count();
+  const double each_s = to_seconds(interval_length);
   const stats::trend trend = stats::find_trend(p50s, each_s);
   const auto end = [&](double value) -> stats::quantile_ns {
     const std::int64_t ns = std::llround(value);

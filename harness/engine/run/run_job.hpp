@@ -55,6 +55,8 @@ struct server_cpu_setup {
   std::string connections{};  // the mode in effect; empty for an external client
 };
 
+// A run can repeat its measurement on the same sessions. Each repetition, or block, has its own
+// warm-up, window and result. No load is generated between blocks.
 enum class block_order : std::uint8_t { wait, measure, end };
 
 // The run controller calls these on its own thread. A block with an error, a violation or a blocked
@@ -173,6 +175,9 @@ result run_job_simulated(const setup& s, simulated_clock& clock);
 // Refuses, with a usage_error, a job whose workload and lock do not fit. (run_job also refuses a
 // guard for a lock with several concurrent holders.)
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload);
+
+// Refuses, with a usage_error, a guard for a lock with several concurrent holders, or none.
+void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t holders);
 
 // Attempts due per second, on average; 0: a closed loop, which begins one when another ends.
 double offered_per_s(const config::job& job);

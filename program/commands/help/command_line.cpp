@@ -138,8 +138,7 @@ word_list values_of_option(const catalogue& known, std::string_view name) {
   word_list all;
   for (const lock_kind& lock : known.locks()) {
     for (const lock_option& o : lock.options) {
-      if (o.name != name) continue;
-      for (std::string& value : listed(o.values)) all.push_back(std::move(value));
+      if (o.name == name) all.append_range(listed(o.values));
     }
   }
   return distinct(all);
@@ -147,8 +146,8 @@ word_list values_of_option(const catalogue& known, std::string_view name) {
 
 word_list values_of_key(const catalogue& known, const std::string& name, std::string_view allowed) {
   word_list all = listed(allowed);
-  if (name == "workload") all.emplace_back("auto");
   if (name == "workload") {
+    all.emplace_back("auto");
     for (const workload_kind& w : known.workloads()) all.emplace_back(w.name);
   }
   if (name == "lock") {

@@ -2,22 +2,27 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
+#include "harness/base/strings.hpp"
+
 namespace lockmark::cli {
 
 extern const lockmark::templates::texts templates;
 
 namespace {
 
+std::string without_line_breaks(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  return text;
+}
+
 // For a description or a message of zsh's _arguments and _describe: without their markup.
 std::optional<std::string> spec(const std::string& format, const json& value,
                                 const templates::lookup&) {
   if (format != "spec") return std::nullopt;
-  std::string safe;
-  for (const char c : value.is_string() ? value.get<std::string>() : value.dump()) {
-    if (c == '[' || c == ']' || c == ':' || c == '\\') safe += '\\';
-    safe += c == '\n' ? ' ' : c;
-  }
-  return safe;
+  const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  return backslashed(without_line_breaks(text), "[]:\\");
 }
 
 }  // namespace
@@ -41,12 +46,7 @@ std::string sh_text(const std::string& text) {
 
 // fish knows two escapes in single quotes.
 std::string fish_text(const std::string& text) {
-  std::string safe;
-  for (const char c : text) {
-    if (c == '\'' || c == '\\') safe += '\\';
-    safe += c == '\n' ? ' ' : c;
-  }
-  return safe;
+  return backslashed(without_line_breaks(text), "'\\");
 }
 
 std::string roff_text(const std::string& text) {

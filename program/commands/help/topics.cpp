@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <span>
 #include <string_view>
 
@@ -128,7 +127,9 @@ constexpr std::string_view about_audit = "A case of audit";
 constexpr std::string_view about_claims = "claims";
 constexpr std::string_view about_doctor = "A check of doctor";
 
-constexpr auto all_verdict_words = std::to_array<verdict_word>({
+// The meaning of every verdict that lockmark prints. A word that answers several questions appears
+// once for each.
+constexpr auto verdict_words = std::to_array<verdict_word>({
     {about_overall, "PASS,PASSED,通过",
      "Everything that you asked for was measured and met. Exit status 0."},
     {about_overall,
@@ -236,24 +237,16 @@ constexpr auto all_verdict_words = std::to_array<verdict_word>({
      "The server denied an optional command, or an earlier check failed."},
 });
 
-// A word that answers several questions appears once for each.
-std::span<const verdict_word> verdict_words() {
-  return all_verdict_words;
-}
-
 std::string topic_name(std::string_view typed) {
-  std::string name(typed);
-  for (char& c : name) {
-    const bool is_gap = c == ' ' || c == '_';
-    c = is_gap ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
+  std::string name = lower_case(typed);
+  std::ranges::replace_if(name, [](char c) { return c == ' ' || c == '_'; }, '-');
   return name;
 }
 
 std::string list_of_verdicts() {
   std::string text;
   std::string_view question;
-  for (const verdict_word& w : verdict_words()) {
+  for (const verdict_word& w : verdict_words) {
     text += w.question == question ? ", " : fmt::format("\n  {:<17}  ", w.question);
     text += lockmark::split(w.spellings, ',').front();
     question = w.question;
@@ -275,7 +268,7 @@ std::string list_of_metrics() {
 
 std::string verdict_meanings(const std::string& name) {
   std::vector<std::string> meanings;
-  for (const verdict_word& w : verdict_words()) {
+  for (const verdict_word& w : verdict_words) {
     const std::vector<std::string_view> spellings = lockmark::split(w.spellings, ',');
     if (std::ranges::count(spellings, name, topic_name) == 0) continue;
     meanings.push_back(fmt::format("{}: {}\n  {}\n", w.question, spellings.front(), w.meaning));
@@ -301,7 +294,7 @@ std::span<const topic> topics() {
 std::vector<std::string> topic_names() {
   std::vector<std::string> names;
   for (const topic& t : topics()) names.emplace_back(t.name);
-  for (const verdict_word& w : verdict_words()) {
+  for (const verdict_word& w : verdict_words) {
     names.push_back(topic_name(lockmark::split(w.spellings, ',').front()));
   }
   return distinct(names);
@@ -310,16 +303,12 @@ std::vector<std::string> topic_names() {
 std::vector<std::string> paragraphs_of(const topic& t) {
   std::vector<std::string> all;
   bool is_open = false;
-  std::string_view rest = t.text;
-  while (!rest.empty()) {
-    const auto end = std::min(rest.find('\n'), rest.size());
-    const std::string line(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+  for (const std::string_view line : lockmark::split(t.text, '\n')) {
     const bool is_laid_out = line.starts_with(' ') || line.find(":  ") != line.npos;
     if (!line.empty() && is_open && !is_laid_out) {
-      all.back() += ' ' + line;
+      all.back() += fmt::format(" {}", line);
     } else if (!line.empty() || !all.empty()) {
-      all.push_back(line);
+      all.emplace_back(line);
     }
     is_open = !line.empty() && !is_laid_out;
   }

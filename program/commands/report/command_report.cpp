@@ -1,3 +1,4 @@
+// lockmark report: finds saved results and prints them. It reads files and runs nothing.
 #include <fmt/core.h>
 #include <fmt/format.h>
 
@@ -15,7 +16,6 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/base/messages/messages.hpp"
 #include "harness/output/data/timeline.hpp"
 #include "harness/output/html/page.hpp"
 #include "harness/output/junit/junit.hpp"
@@ -49,16 +49,12 @@ struct report_options {
   std::string format = "text";
   bool timeline = false;
   bool verbose = false;
-  result_view view;
-  std::string language = "en";
+  bool wide = false;
+  std::string lang = "en";
   std::string out;
   std::string junit;
-};
 
-struct result_view {
-  language in = language::english;
-  bool wide = false;
-  bool verbose = false;
+  language in() const { return lang == "zh" ? language::chinese : language::english; }
 };
 
 constexpr std::array commands_with_results{"table",  "capacity", "gate",
@@ -81,14 +77,14 @@ saved_result latest_in(const std::filesystem::path& folder, const std::string& c
   return {command, latest_folder(folder, command) / (command + ".json")};
 }
 
-report::output read_result(const context& c, const saved_result& saved, const result_view& view) {
+report::output read_result(const context& c, const saved_result& saved, const report_options& g) {
   const std::filesystem::path& file = saved.file;
-  if (saved.command == "table") return read_table(file.parent_path()).output(view.in, view.wide);
+  if (saved.command == "table") return read_table(file.parent_path()).output(g.in(), g.wide);
   if (saved.command == "capacity") return open_capacity(file);
   if (saved.command == "faults") return open_faults(file);
   if (saved.command == "claims") return open_claims(c, file);
   if (saved.command == "gate") return open_gate(file);
-  return open_audit(file, view.verbose);
+  return open_audit(file, g.verbose);
 }
 
 // `path` is a command's folder, its COMMAND.json, or the parent of a single such folder. Returns
@@ -105,9 +101,7 @@ std::optional<saved_result> find_result(const std::filesystem::path& path) {
   if (has_file(path / "run.json")) return std::nullopt;
   std::vector<saved_result> found = results_in(path);
   if (found.empty() && run_folders_of(path).empty()) {
-    for (const std::filesystem::path& folder : subfolders_of(path)) {
-      std::ranges::copy(results_in(folder), std::back_inserter(found));
-    }
+    for (const auto& folder : subfolders_of(path)) found.append_range(results_in(folder));
   }
   if (found.empty()) return std::nullopt;
   if (found.size() == 1) return latest_in(found.front().file.parent_path(), found.front().command);
@@ -132,11 +126,6 @@ std::optional<saved_result> table_of_runs(const std::vector<std::filesystem::pat
   for (const indexed_run& entry : index->runs) listed.insert(folder / entry.run / "run.json");
   if (listed != given) return std::nullopt;
   return saved_result{"table", folder / "table.json"};
-}
-
-// Throws usage_error.
-report::output open_result(const context& c, const saved_result& saved, const result_view& view) {
-  return open_result(c, saved, [&](const auto&) { return read_result(c, saved, view); });
 }
 
 // Empty unless the only argument is a file of `gate --history`.
@@ -196,7 +185,8 @@ std::string report_of_results(const context& c, const report_options& g,
     throw usage_error("--format faults applies only to the runs of fault scenarios");
   }
   if (results.size() == 1) {
-    return rendered_as_saved(open_result(c, results.front(), g.view), results.front(), g);
+    const auto read = [&](const auto&) { return read_result(c, results.front(), g); };
+    return rendered_as_saved(open_result(c, results.front(), read), results.front(), g);
   }
   if (results.size() != 2 || !std::ranges::all_of(results, is_table)) {
     throw usage_error("give one result folder, two table folders to compare, or run folders");
@@ -205,7 +195,7 @@ std::string report_of_results(const context& c, const report_options& g,
     return read_table(r.file.parent_path()).comparison();
   };
   report::output both = report::side_by_side(table_in(results[0]), g.runs[0], table_in(results[1]),
-                                             g.runs[1], g.view.in);
+                                             g.runs[1], g.in());
   for (std::size_t i = 0; i < results.size(); ++i) {
     // The rows have their own obligations. An unfinished table may lack the rows that matter.
     const verdicts::ledger of_side = with_saved_findings({}, c, results[i]).obligations;
@@ -231,7 +221,7 @@ std::string report_of_runs(const context& c, const report_options& g,
   std::vector<report::row> rows;
   for (const auto& r : runs) rows.push_back(with_backend_labels(report::row_of(r)));
   return rendered_report(
-      report::output_of_runs(report::ranked(std::move(rows)), g.view.in, g.view.wide), g);
+      report::output_of_runs(report::ranked(std::move(rows)), g.in(), g.wide), g);
 }
 
 // `DIR/*/` matches the folder of each command, and also the links to its runs.
@@ -263,7 +253,7 @@ std::string report_text(const context& c, const report_options& g) {
     if (auto result = find_result(path)) {
       results.push_back(std::move(*result));
     } else {
-      std::ranges::copy(runs_in(path), std::back_inserter(runs));
+      runs.append_range(runs_in(path));
     }
   }
   if (!results.empty() && !runs.empty()) {
@@ -278,8 +268,6 @@ std::string report_text(const context& c, const report_options& g) {
 }
 
 int write_report(const context& c, report_options g) {
-  g.view.in = g.language == "zh" ? language::chinese : language::english;
-  g.view.verbose = g.verbose;
   const output_file out("--out", g.out);
   const output_file junit("--junit", g.junit);
   const std::string text = report_text(c, g);
@@ -308,7 +296,7 @@ command_action report_command(CLI::App& app, const context& c) {
   app.add_flag("--timeline", g->timeline,
                "print the metrics of one run over time (requires --format csv)");
   declare_verbose(app, g->verbose);
-  declare_table_view(app, g->language, g->view.wide);
+  declare_table_view(app, g->lang, g->wide);
   declare(app, "--out", g->out, "FILE", "write the report to this file instead of standard output");
   declare(app, "--junit", g->junit, "FILE", "also write the verdicts to this file as JUnit XML");
   app.footer(
