@@ -33,7 +33,7 @@ struct form {
 };
 
 // From the longest to the shortest.
-constexpr form forms[] = {
+constexpr form line_forms[] = {
     {},
     {.bar = 10},
     {.bar = 10, .in_flight = false},
@@ -187,7 +187,7 @@ std::string progress_line(const std::string& what, const run::progress& p, std::
   constexpr std::size_t least_of_name = 4;
   const std::size_t name = std::min(report::display_width(what), name_share(width));
   pieces rest;
-  for (const form& f : forms) {
+  for (const form& f : line_forms) {
     rest = content(p, f);
     if (columns_of(rest) + (name > 0 ? name + 2 : 0) <= width) break;
   }

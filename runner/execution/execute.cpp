@@ -14,6 +14,7 @@
 #include "drivers/combined.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
+#include "harness/engine/run/guarding.hpp"
 #include "harness/job/connections.hpp"
 #include "harness/job/job_file.hpp"
 #include "harness/job/operations.hpp"

@@ -6,6 +6,7 @@
 
 #include "harness/base/invariant.hpp"
 #include "harness/engine/run/controller.hpp"
+#include "harness/engine/run/guarding.hpp"
 #include "harness/measure/host/hiccup.hpp"
 #include "program/program.hpp"
 #include "runner/context.hpp"

@@ -9,7 +9,7 @@
 #include "harness/analysis/result.hpp"
 #include "harness/base/process/process.hpp"
 #include "harness/engine/participants/remote.hpp"
-#include "harness/engine/run/run_job.hpp"
+#include "harness/engine/run/guarding.hpp"
 
 namespace lockmark::run {
 namespace {

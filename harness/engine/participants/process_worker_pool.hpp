@@ -53,7 +53,7 @@ struct process_pool_setup {
 
 class process_worker_pool final : public separate_pool, public faults::participant_control {
  public:
-  // Starts no process yet. Throws usage_error as check_guard does.
+  // Starts no process yet. Throws usage_error as own_guard does.
   process_worker_pool(const real_clock& clock, const process_pool_setup& who);
   // Kills and reaps the remaining participants.
   ~process_worker_pool() override;

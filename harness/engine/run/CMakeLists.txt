@@ -2,7 +2,7 @@ lockmark_library(lm_run OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES collector.cpp
   COLD_SOURCES cluster_events.cpp controller.cpp controller_begin.cpp controller_blocks.cpp
     controller_end.cpp controller_server_cpu.cpp controller_targets.cpp demand.cpp
-    final_probe.cpp fit.cpp judge_run.cpp lock_probe.cpp run_job.cpp watch.cpp
+    final_probe.cpp fit.cpp guarding.cpp judge_run.cpp lock_probe.cpp run_job.cpp watch.cpp
   USES lm_doctor lm_housekeeping lm_load lm_result)
 lockmark_test(run_test
   SOURCES batches_test.cpp blocks_test.cpp

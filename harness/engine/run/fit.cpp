@@ -147,27 +147,6 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
   }
 }
 
-void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t holders) {
-  if (job.writes() && holders != 1)
-    throw usage_error("resource.write: needs a lock with one holder at a time, but {} allows more",
-                      lock.name);
-  if (job.guard == config::guard_kind::none) return;
-  if (lock.has.has(feature::optimistic)) {
-    throw usage_error(
-        "guard: register cannot be used with {}, because an optimistic lock is never held",
-        lock.name);
-  }
-  if (job.read_share > 0) {
-    throw usage_error(
-        "guard: register cannot be used with read_share, because every holder must write to the "
-        "register");
-  }
-  if (holders == 1) return;
-  const std::string admitted = holders == 0 ? "any number" : fmt::format("{}", holders);
-  throw usage_error("guard: register needs a lock with one holder at a time, but {} allows {}",
-                    lock.name, admitted);
-}
-
 std::optional<finding> judge_proxies(std::uint64_t connections, std::uint64_t limit) {
   constexpr std::uint64_t others = 64;  // doors, pipes, the servers' own connections
   const std::uint64_t needed = 2 * connections + others;

@@ -9,30 +9,11 @@
 #include "harness/base/messages/catalog_validity.hpp"
 #include "harness/engine/load/worker_pool.hpp"
 #include "harness/engine/run/controller.hpp"
+#include "harness/engine/run/guarding.hpp"
 #include "harness/job/operations.hpp"
-#include "harness/measure/check/guard.hpp"
 
 namespace lockmark::run {
 namespace {
-
-// The guarded resource of a job whose instances live in this process. Throws as check_guard does.
-class own_guard {
- public:
-  explicit own_guard(const setup& s)
-      : registers_(s.job.guard == config::guard_kind::none ? 0 : s.job.key_count()) {
-    check_guard(s.job, s.lock, s.holders);
-    if (!registers_.empty()) guard_.emplace(registers_, s.lock.has.has(feature::fencing_token));
-  }
-  own_guard(const own_guard&) = delete;
-  own_guard& operator=(const own_guard&) = delete;
-
-  // Null: the job has no guard.
-  check::guard* get() { return guard_ ? &*guard_ : nullptr; }
-
- private:
-  std::vector<check::guarded_register> registers_;
-  std::optional<check::guard> guard_;
-};
 
 worker_setup worker_setup_for(const setup& s, const workload& what, const window& measured,
                               check::guard* guard) {
@@ -123,7 +104,7 @@ result run_job(const setup& s, const real_clock& clock) {
   check_fit(s.job, s.lock, s.workload);
   const auto what = s.workload.make();
   window own_window;
-  own_guard guard(s);
+  own_guard guard(s.job, s.lock, s.holders);
   const worker_setup roles = worker_setup_for(s, *what, own_window, guard.get());
   result r = blank_result(s);
   r.host = describe_host();
@@ -172,7 +153,7 @@ result run_job_simulated(const setup& s, simulated_clock& clock) {
   check_fit(s.job, s.lock, s.workload);
   const auto what = s.workload.make();
   window measured;
-  own_guard guard(s);
+  own_guard guard(s.job, s.lock, s.holders);
   const worker_setup roles = worker_setup_for(s, *what, measured, guard.get());
   result r = blank_result(s);
   loop l{clock};

@@ -176,9 +176,6 @@ result run_job_simulated(const setup& s, simulated_clock& clock);
 // guard for a lock with several concurrent holders.)
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload);
 
-// Refuses, with a usage_error, a guard for a lock with several concurrent holders, or none.
-void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t holders);
-
 // Attempts due per second, on average; 0: a closed loop, which begins one when another ends.
 double offered_per_s(const config::job& job);
 

@@ -26,7 +26,7 @@ namespace {
 
 using word_list = std::vector<std::string>;
 
-word_list split(std::string_view text, std::string_view at) {
+word_list split_at(std::string_view text, std::string_view at) {
   word_list all;
   for (const auto part : text | std::views::split(at)) all.emplace_back(part.begin(), part.end());
   return all;
@@ -90,7 +90,7 @@ json option_of(const CLI::Option& from, const std::map<std::string, word_list>& 
   const bool choice = check.starts_with("{") && check.ends_with("}");
   const auto known = vocabulary.find(value);
   word_list all;
-  if (choice) all = split(std::string_view(check).substr(1, check.size() - 2), ",");
+  if (choice) all = split_at(std::string_view(check).substr(1, check.size() - 2), ",");
   if (!choice && known != vocabulary.end()) all = known->second;
   const bool setting = value == "KEY=VALUE", folder = value == "DIR" || value == "RUN";
   const json names = option_names(from);
@@ -222,7 +222,7 @@ std::string value_name(const std::string& type) {
 word_list listed(std::string_view text) {
   std::string commas(text);
   if (const auto last = commas.rfind(" or "); last != commas.npos) commas.replace(last, 4, ", ");
-  word_list items = split(commas, ", ");
+  word_list items = split_at(commas, ", ");
   const bool single = std::ranges::all_of(items, [](const std::string& item) {
     return !item.empty() && item.find_first_of(" ()<>=\"'") == item.npos;
   });
