@@ -218,7 +218,7 @@ void runner::save_run_page(const std::string& page, const report::output& result
 executed runner::execute_and_check_files(resolved_target& where, run_request request) {
   try {
     executed done = execute(context_.known, where, std::move(request));
-    if (!done.is_saved) ledger_.note_error(done.result.why);
+    if (!done.is_saved) ledger_.note_error(done.result.full_why());
     return done;
   } catch (const run::write_error& e) {
     ledger_.note_error(e.what());
@@ -385,10 +385,10 @@ std::optional<report::recorded_run> runner::run_isolated(
     run_request request;
     request.limits = limits;
     executed done = measure(plan, where, std::move(request));
-    if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
+    if (!done.result.full_why().empty() && !report::has_failed_probe(done.written)) {
       clear_progress();
-      print_message(
-          fmt::format("lockmark: {}: could not finish: {}", printable(plan.row), done.result.why));
+      print_message(fmt::format("lockmark: {}: could not finish: {}", printable(plan.row),
+                                done.result.full_why()));
     }
     run = std::move(done.written);
   } catch (const std::runtime_error& failure) {

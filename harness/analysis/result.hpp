@@ -241,8 +241,8 @@ struct result {
 
   // How it ended.
   ending how = ending::failed;
-  std::string why;                               // a sentence, unless complete
-  std::size_t leftovers_at = std::string::npos;  // where `why` turns to an incomplete clean-up
+  std::string why;        // a sentence, unless complete
+  std::string leftovers;  // "; WARNING" for each failed clean-up after an early end
   std::int64_t started_wall_ns = 0;
   std::int64_t window_start_ns = 0;  // monotonic, like the stamps of `found`
   std::int64_t window_ns = 0;
@@ -298,6 +298,7 @@ struct result {
     how = other;
     why = reason;
   }
+  std::string full_why() const { return why + leftovers; }
 
   double window_s() const { return static_cast<double>(window_ns) / 1e9; }
   std::int64_t window_end_ns() const { return window_start_ns + window_ns; }

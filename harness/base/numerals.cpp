@@ -47,8 +47,8 @@ numeral rate_numeral(double per_s) {
 numeral share_numeral(double share) {
   if (share == 0 || share == 1) return {share == 0 ? "0" : "100", " %"};
   const double percent = 100 * share;
-  if (percent > 0 && percent < 0.01) return {"", "<0.01 %"};
-  if (percent > 99.99 && percent < 100) return {"", ">99.99 %"};
+  if (percent > 0 && percent < 0.01) return {"<0.01", " %", true};
+  if (percent > 99.99 && percent < 100) return {">99.99", " %", true};
   return {with_decimals(percent, percent >= 99 && percent < 100 ? 2 : 1), " %"};
 }
 

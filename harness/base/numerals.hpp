@@ -8,8 +8,9 @@ namespace lockmark {
 
 // A printed number. The unit is separate, so that a range such as "3.1–12.0 ms" can omit the first.
 struct numeral {
-  std::string digits;  // empty if the text does not start with a number, as in "<0.01 %"
-  std::string unit{};  // the rest, with its leading space
+  std::string digits;     // empty if the text does not start with a number
+  std::string unit{};     // the rest, with its leading space
+  bool is_bound = false;  // `digits` starts with "<" or ">"
 
   std::string text() const { return digits + unit; }
 };

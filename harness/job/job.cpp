@@ -427,6 +427,11 @@ void apply_set(job& target, std::string_view assignment) {
   apply_assignment(target, assignment);
 }
 
+std::optional<problem> value_problem(std::string_view key, const std::string& value) {
+  job unused = default_job();
+  return apply(job_keys(), unused, with_explicit_hot_keys({std::string{key}, value}, false));
+}
+
 void check_job(const job& checked) {
   const std::vector<misfit> all = find_misfits(checked);
   if (!all.empty()) throw config_error(fmt::format("{}: {}", all[0].key, all[0].sentence));

@@ -206,6 +206,9 @@ std::string read_job_file(const std::string& path);
 // Applies one assignment, "KEY=VALUE", without checking the whole job. Throws config_error.
 void apply_set(job& target, std::string_view assignment);
 
+// Why apply_set would refuse this value for a well-formed key; nothing if it would accept it.
+std::optional<problem> value_problem(std::string_view key, const std::string& value);
+
 // Throws config_error ("key: sentence") if options contradict each other, as parse_job does.
 void check_job(const job& checked);
 

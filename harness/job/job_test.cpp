@@ -355,6 +355,12 @@ TEST(shipped_jobs, contended_is_the_tables_scenario) {
   EXPECT_TRUE(own.hold.always_zero());
 }
 
+TEST(job, the_problem_of_a_value_is_the_sentence_of_its_error) {
+  EXPECT_FALSE(value_problem("wait", "2s"));
+  const std::string sentence = value_problem("wait", "soon").value_or(problem{}).sentence;
+  EXPECT_EQ("--set wait: " + sentence, set_error_of("wait=soon"));
+}
+
 // A name in the list must be valid in a job.
 TEST(job, a_lock_may_have_a_version_in_its_name) {
   EXPECT_EQ(parse_job("lock: exec/redisson_3.52\n" + ends, "j.yaml").lock, "exec/redisson_3.52");

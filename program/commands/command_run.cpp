@@ -98,11 +98,12 @@ void print_brief_run(const context& c, const executed& done) {
 
 // Says why the run ended early or with an error, before its results. Returns whether it did.
 bool print_problem(const executed& done, const verdicts::verdict& v) {
-  if (report::has_failed_probe(done.written) || done.result.why.empty()) return false;
-  if (v.is() == verdicts::grade::undecided && done.result.why == v.reason() &&
+  const std::string why = done.result.full_why();
+  if (report::has_failed_probe(done.written) || why.empty()) return false;
+  if (v.is() == verdicts::grade::undecided && why == v.reason() &&
       share_destination(stdout, stderr))
     return false;
-  print_message("lockmark: " + done.result.why);
+  print_message("lockmark: " + why);
   return true;
 }
 
@@ -201,7 +202,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   const verdicts::verdict v = verdicts::conclude(result.obligations);
   const bool is_one_text = g.output.format == "text" && share_destination(stdout, stderr);
   if (print_problem(done, v)) {
-    if (is_one_text) shorten_error(done.written, done.result.why);
+    if (is_one_text) shorten_error(done.written, done.result.full_why());
   } else if (v.is() == verdicts::grade::error && !is_one_text) {
     print_message("lockmark: " + v.reason());
   }

@@ -85,7 +85,7 @@ class recorded_execution {
   static void mark_as_failed(run::result& measured, std::string why) {
     measured.how = run::ending::failed;
     measured.why = std::move(why);
-    measured.leftovers_at = std::string::npos;
+    measured.leftovers.clear();
   }
 
   void open_folder() {

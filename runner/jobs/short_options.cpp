@@ -171,15 +171,9 @@ void add_stages(std::vector<std::string>& set, const short_options& given, const
 }  // namespace
 
 std::string setting_of(std::string_view option, std::string_view key, const std::string& value) {
-  std::string set = fmt::format("{}={}", key, value);
-  try {
-    config::job unused = config::default_job();
-    config::apply_set(unused, set);
-  } catch (const config::config_error& e) {
-    const std::string_view said = e.what();
-    throw usage_error("{}{}", option, said.substr(std::min(said.size(), said.find(": "))));
-  }
-  return set;
+  if (const auto wrong = config::value_problem(key, value))
+    throw usage_error("{}: {}", option, wrong->sentence);
+  return fmt::format("{}={}", key, value);
 }
 
 std::string_view key_in(std::string_view setting) {

@@ -264,9 +264,7 @@ class capacity_command_run {
         print_unless_in_summary("lockmark: " + why, given_.output.verbose);
       found.ended_early = {.why = why, .exit_status = status};
       const auto a = capacity::answer_to(found);
-      if (!a || a->reason.find(why) == std::string::npos) {
-        found.notes.push_back(capacity::ended_early_note(why));
-      }
+      if (!a || !a->explains_early_end()) found.notes.push_back(capacity::ended_early_note(why));
     };
     try {
       if (runner::is_interrupted()) throw study_ended("interrupted", 3);

@@ -141,7 +141,8 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
                              .obligations.only({kind::exclusion, kind::progress, kind::completed}));
   if (v.exit_status() != 0) {
     const bool has_failed = v.is() == verdicts::grade::fail;
-    const std::string why = has_failed ? report::verdict_sentence(done.written) : done.result.why;
+    const std::string why =
+        has_failed ? report::verdict_sentence(done.written) : done.result.full_why();
     throw study_ended(fmt::format("run {}: {}", name, why), v.exit_status());
   }
   if (const auto hung = run::hung_clients_of(done.result)) {

@@ -353,8 +353,8 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
     }
     if (!done) done = run_on_warm_servers(row, plan);
     row.record->add(repetition, done->written);
-    if (!done->result.why.empty() && !runner_.prints_result_beside_messages()) {
-      runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done->result.why));
+    if (!done->result.full_why().empty() && !runner_.prints_result_beside_messages()) {
+      runner_.log(fmt::format("lockmark: {}: {}", printable(plan.row), done->result.full_why()));
     }
     if (runner_.is_time_to_save()) save(false);
   } catch (const no_server& failure) {

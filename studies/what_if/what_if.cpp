@@ -169,7 +169,7 @@ class experimenter {
     }
     std::filesystem::remove_all(done.folder);
     if (cli::runner::is_interrupted()) return "";
-    if (!values.complete) return report::headline_of(done.result.why);
+    if (!values.complete) return report::headline_of(done.result.full_why());
     if (!done.result.shortfalls.empty()) return text_of(done.result.shortfalls.front());
     if (done.result.attempts() == 0) return "no attempt finished in a short run";
     t.samples.push_back({done.written.tps.value_or(0), done.written.success_rate.value_or(0),

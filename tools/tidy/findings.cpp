@@ -20,24 +20,27 @@ struct finding_rule {
 std::vector<finding_rule> finding_rules() {
   const std::vector<std::string_view> product{"harness/", "runner/", "studies/", "program/"};
   // The cases of an audit have ids that users select them by.
-  const std::vector<std::string_view> with_other_ids{"studies/audit/", "harness/base/run_id.hpp"};
-  // These read the text of users and of the kernel, or only lay a text out.
+  const std::vector<std::string_view> with_other_ids{"studies/audit/"};
   const std::vector<std::string_view> with_other_texts{
-      "harness/job/", "harness/measure/host/host.cpp", "program/commands/help/",
-      "runner/console/terminal.cpp"};
+      // These read the text of users, of their programs and of the kernel.
+      "harness/job/trace/", "harness/job/faults/plan_reader.cpp",
+      "studies/audit/model/exceptions.cpp", "harness/measure/host/host.cpp",
+      // This reads a stored format.
+      "studies/gate/report/history.cpp",
+      // These only lay a text out.
+      "program/commands/help/help_page.cpp", "runner/console/terminal.cpp"};
   return {
       {"id",
        std::regex(R"re((\b|_)id("\)|"\]|"\}\))?( [=!]= "|\.(starts_with|ends_with|find)\("))re"
                   R"re(|&message::id)re"),
        product, with_other_ids, "matches a message's id; give the message a type in its catalog"},
       {"(\"",
-       std::regex(R"re((\.find|starts_with|ends_with)\("[^"]*)re"
-                  R"re(([a-z]{2} | [a-z(]{2}|INVALID|PASS|FAILED)|what\(\)\)?\.find)re"),
+       std::regex(R"re((\.find|\.contains|starts_with|ends_with)\("[^"]*)re"
+                  R"re(([a-z]{2} | [a-z(]{2}|INVALID|PASS|FAILED)|what\(\)\)?\.(find|contains))re"),
        product, with_other_texts, "searches a sentence; pass the fact as a field or a type"},
       {"bottleneck",
        std::regex(R"re([.>"/]bottleneck\b)re"),
-       {"harness/analysis/verdict/", "harness/output/limits/", "harness/measure/",
-        "harness/analysis/", "runner/", "studies/"},
+       {"harness/output/limits/", "harness/measure/", "harness/analysis/", "runner/", "studies/"},
        // These make the bottleneck, or show it.
        {"harness/analysis/bottleneck.", "harness/analysis/result.hpp",
         "harness/analysis/saving/verdict_sections.cpp", "studies/audit/slow_requests.cpp",
@@ -59,8 +62,6 @@ std::vector<violation> check_findings(std::string_view path, std::string_view te
     int number = 0;
     for (const std::string_view line : lines_of(text)) {
       ++number;
-      // "LOCK on TARGET" is a stored format, and no sentence.
-      if (line.find("(\" on \")") != std::string_view::npos) continue;
       if (line.find(rule.hint) == std::string_view::npos) continue;
       if (std::regex_search(line.begin(), line.end(), rule.sign))
         found.push_back({std::string{path}, number, rule.instead});

@@ -329,6 +329,7 @@ TEST(findings, are_not_told_apart_by_id_or_text_and_no_verdict_reads_the_bottlen
        {R"(if (m.id == "steal"))", R"x(reason.at("id") != "dropped")x",
         R"x(reason_id.starts_with("busy_"))x", R"(count(all, "starved", &message::id))",
         R"x(flaw.starts_with("INVALID"))x", R"x(why.find(" file"))x",
+        R"x(why.contains("no server"))x", R"x(name.find(" on "))x",
         R"x(string_view(e.what()).find("fewer"))x", "if (r.bottleneck) return;",
         R"x(at("/verdict/bottleneck/kind"))x"}) {
     EXPECT_EQ(check_findings("harness/analysis/verdict/ledger.cpp", line).size(), 1U) << line;

@@ -86,26 +86,21 @@ error_verdict judge_errors(const result& r) {
 void apply_error_verdict(result& r) {
   const auto& texts = r.totals.errors.texts;
   const auto cause = std::ranges::find_if(texts, &error_counts::entry::from_driver);
-  // The short summary leaves out the part about the clean-up, so the cause goes before it.
-  const std::size_t end = std::min(r.leftovers_at, r.why.size());
-  const std::size_t leftovers_size = r.why.size() - end;
-  if (r.how == ending::server_lost && cause != texts.end() && r.why.find(cause->text) >= end) {
+  if (r.how == ending::server_lost && cause != texts.end() && !r.why.contains(cause->text)) {
     if (client_hangs(r)) {
-      r.why.replace(0, end, "the lock client hangs, although its server still replies");
+      r.why = "the lock client hangs, although its server still replies";
     } else if (cause->text == no_external_reply && r.server_replied == false) {
       r.why = fmt::format("{}, and {}", cause->text, r.why);
     } else if (cause->text == no_external_reply) {
       r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
     } else if (r.server_replied == true) {
-      r.why.replace(0, end,
-                    "every call of the lock client fails, although its server replies; most common "
-                    "error: " +
-                        cause->text);
+      r.why =
+          "every call of the lock client fails, although its server replies; most common error: " +
+          cause->text;
     } else {
-      r.why.insert(end, "; most common error: " + cause->text);
+      r.why += "; most common error: " + cause->text;
     }
   }
-  if (leftovers_size > 0) r.leftovers_at = r.why.size() - leftovers_size;
   const error_verdict v = judge_errors(r);
   if (!v.many || !v.summary) return;
   r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;

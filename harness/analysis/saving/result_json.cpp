@@ -41,8 +41,8 @@ stored::run_section run_section(const result& r) {
   s.status = name_of(r.how);
   s.complete = r.how == ending::complete;
   if (s.complete) return s;
-  s.why = r.why;
-  s.short_why = r.why.substr(0, r.leftovers_at);
+  s.why = r.full_why();
+  s.short_why = r.why;
   return s;
 }
 

@@ -35,7 +35,11 @@ numeral formatted_number(double value, bool is_lower_bound, message_gap gap) {
   };
   switch (gap.format) {
     case gap_format::percent: return rounded(100 * value, ".0f");
-    case gap_format::share: return share_numeral(value);
+    case gap_format::share: {
+      // A bound cannot be one end of a range.
+      const numeral share = share_numeral(value);
+      return share.is_bound ? numeral{"", share.text()} : share;
+    }
     case gap_format::coverage: return coverage_numeral(value);
     case gap_format::rate:
       return gap.precision == "," ? rate_numeral(value)

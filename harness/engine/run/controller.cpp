@@ -143,10 +143,10 @@ task<void> run_controller::conduct(result& r) {
   co_await end_the_stuck(r);
   if (data_was_removed_ && r.how == ending::failed && own_trouble().empty()) {
     // The clients failed because their table was gone, for which the run is already invalid.
-    if (r.leftovers_at < r.why.size()) r.preflight.push_back(leftovers_);
+    if (!r.leftovers.empty()) r.preflight.push_back(leftovers_);
     r.how = ending::complete;
     r.why.clear();
-    r.leftovers_at = std::string::npos;
+    r.leftovers.clear();
   }
   if (failure && window_.start_ns.load() == window::never) {
     housekeeping::rethrow_with(failure, leftovers_);

@@ -284,7 +284,7 @@ task<void> run_controller::end_workers(result& r) {
 // Everything else has ended by now, and all measurements are in the result.
 task<void> run_controller::end_the_stuck(result& r) {
   const bool all_ended = pool_ended_ && !calls_.any_left();
-  if (!all_ended) on_stuck_(r, r.why.empty() ? calls_.sentence("wipe") : r.why);
+  if (!all_ended) on_stuck_(r, r.full_why().empty() ? calls_.sentence("wipe") : r.full_why());
   co_await calls_.join();
   if (!pool_ended_) pool_ended_ = co_await pool_.join(loop_, duration::max());
 }

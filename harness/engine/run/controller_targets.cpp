@@ -220,8 +220,7 @@ void run_controller::report_leftovers(result& r, const std::string& warning) {
   if (warning.empty()) return;
   leftovers_ += (leftovers_.empty() ? "" : "; ") + warning;
   if (r.how != ending::complete) {
-    r.leftovers_at = std::min(r.leftovers_at, r.why.size());
-    r.why += "; " + warning;
+    r.leftovers += "; " + warning;
     return;
   }
   r.preflight.push_back(warning);

@@ -1,7 +1,10 @@
 // The results of `run --what-if`, as a table and its conclusion.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/base/lists.hpp"
+#include "harness/base/numerals.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
 #include "harness/output/run/facts.hpp"
@@ -10,28 +13,25 @@
 namespace lockmark::report {
 namespace {
 
-using number_text = std::string (*)(double);
+using numeral_format = numeral (*)(double);
 
-std::string latency_text(double ns) {
-  return ns_text(ns);
+numeral latency_numeral(double ns) {
+  return duration_numeral(static_cast<std::int64_t>(std::clamp(ns, -9e18, 9e18)));
 }
 
-sheet_cell value_cell(const stored::number& value, bool is_bound, number_text text) {
-  return {value ? (is_bound ? "> " : "") + text(*value) : "-"};
+sheet_cell value_cell(const stored::number& value, bool is_bound, numeral_format format) {
+  return {value ? (is_bound ? "> " : "") + format(*value).text() : "-"};
 }
 
 // "12.0 ms" and "(10.1 to 14.2)". The interval repeats a unit only if it differs.
-sheet_cell effect_cell(const stored::effect& e, number_text text) {
-  sheet_cell cell = value_cell(e.after, e.after_is_bound, text);
+sheet_cell effect_cell(const stored::effect& e, numeral_format format) {
+  sheet_cell cell = value_cell(e.after, e.after_is_bound, format);
   if (!e.low || !e.high || e.after_is_bound) return cell;
-  std::string low = text(*e.low), high = text(*e.high);
-  if (low == high) return cell;
-  const std::string unit = cell.text.substr(std::min(cell.text.find(' '), cell.text.size()));
-  if (low.ends_with(unit) && high.ends_with(unit)) {
-    low.resize(low.size() - unit.size());
-    high.resize(high.size() - unit.size());
-  }
-  cell.range = fmt::format(" ({} to {})", low, high);
+  numeral low = format(*e.low), high = format(*e.high);
+  if (low.text() == high.text()) return cell;
+  if (e.after && low.unit == high.unit && low.unit == format(*e.after).unit)
+    low.unit = high.unit = "";
+  cell.range = fmt::format(" ({} to {})", low.text(), high.text());
   return cell;
 }
 
@@ -42,15 +42,16 @@ sheet_table table_of(const stored::what_if_section& found) {
   for (const stored::tried_change& c : found.changes) {
     if (!c.tps.after) continue;
     if (table.rows.empty()) {
-      table.rows.push_back({{"unchanged"},
-                            value_cell(c.tps.before, false, rate_text),
-                            value_cell(c.success_rate.before, false, share_text),
-                            value_cell(c.p99_ns.before, c.p99_ns.before_is_bound, latency_text)});
+      table.rows.push_back(
+          {{"unchanged"},
+           value_cell(c.tps.before, false, rate_numeral),
+           value_cell(c.success_rate.before, false, share_numeral),
+           value_cell(c.p99_ns.before, c.p99_ns.before_is_bound, latency_numeral)});
     }
     table.rows.push_back({{c.name},
-                          effect_cell(c.tps, rate_text),
-                          effect_cell(c.success_rate, share_text),
-                          effect_cell(c.p99_ns, latency_text)});
+                          effect_cell(c.tps, rate_numeral),
+                          effect_cell(c.success_rate, share_numeral),
+                          effect_cell(c.p99_ns, latency_numeral)});
   }
   return table;
 }

@@ -19,6 +19,9 @@ struct answer {
   std::string cause;   // one word for programs; see docs/reference/capacity-json.md
   std::string reason;  // sentences
   std::string fix;     // sentences; empty if nothing needs to change
+
+  // Whether `reason` says why the study ended early, if it did.
+  bool explains_early_end() const { return cause == "lock_failure" || cause == "incomplete"; }
 };
 
 // Nothing without a wanted rate. Valid at any time during a study.

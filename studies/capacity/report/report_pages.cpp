@@ -154,7 +154,7 @@ class study_page {
       table.rows.push_back({{plan_name(line)},
                             {value + ". " + line.why},
                             {.text = value, .emphasis = value},
-                            {with_grouped_digits(line.range)},
+                            {line.shown_range},
                             {line.why}});
       if (!line.runs.empty()) runs.push_back(plan_name(line) + ": " + joined(line.runs));
     }

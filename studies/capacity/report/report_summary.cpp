@@ -33,22 +33,19 @@ bool was_warming_up(const saved_study& study) {
   return study.answer.cause == "warm_up";
 }
 
-// Before version 1.4, the interval started at the confirmed rate and there was no stated margin.
+// Before version 1.4, there was no stated margin.
 sheet_text limit_sentence(const saved_study& study) {
   const bool is_artifact =
       study.answer.cause == "failures" || study.unconfirmed.cause == "failures";
   if (was_warming_up(study) || is_artifact || study.limited_by_harness) return {""};
-  const saved_figure& limit = study.limit_per_s;
-  const saved_figure& interval = limit.value ? limit : study.highest_rate_per_s;
-  const std::string range = low_to_high(interval, as_rate_with_unit);
+  const std::string range = limit_range(study);
   const number& estimate = study.estimated_limit_per_s;
   sheet_text t{estimate ? fmt::format("The limit is about {} (95 % interval: {}).",
                                       as_rate_with_unit(estimate), range)
                         : fmt::format("The limit is in the range of {}.", range)};
-  // The saved reason may quote the interval.
-  t.brief = study.answer.reason.contains(range) ? "" : t.text;
+  t.brief = study.answer_quotes_limit ? "" : t.text;
   const double confirmed = study.confirmed_per_s().value_or(0);
-  if (limit.value && confirmed > 0 && estimate.value_or(0) > 0) {
+  if (study.limit_per_s.value && confirmed > 0 && estimate.value_or(0) > 0) {
     t.text +=
         fmt::format(" The confirmed rate has a margin of {:.0f} %, and the plan adds no other.",
                     100 * (1 - (confirmed / estimate.value_or(0))));
@@ -215,7 +212,7 @@ std::string plan_name(const saved_plan_line& line) {
 std::string plan_value(const saved_plan_line& line) {
   const bool are_several = line.known.servers.is_number() && line.known.servers != 1;
   const char* const kind = line.known.is_upper_bound ? "at most " : are_several ? "about " : "";
-  return line.value.empty() ? "-" : kind + with_grouped_digits(line.value);
+  return line.value.empty() ? "-" : kind + line.shown_value;
 }
 
 bool is_from_invalid_run(const saved_study& study, const saved_figure& figure) {

@@ -11,9 +11,38 @@
 #include "studies/capacity/answer/words.hpp"
 
 namespace lockmark::capacity {
+namespace {
+
+std::string with_grouped_digits(std::string_view text) {
+  const auto grouped = [](std::string_view word) {
+    const std::string digits(word.substr(0, word.find_first_not_of("0123456789")));
+    return with_separators(digits).append(word.substr(digits.size()));
+  };
+  return joined(split(text, ' '), grouped, " ");
+}
+
+// The values of a plan are saved only as text, without separators.
+void group_digits(std::vector<saved_plan_line>& plan) {
+  for (saved_plan_line& line : plan) {
+    line.shown_value = with_grouped_digits(line.value);
+    line.shown_range = with_grouped_digits(line.range);
+  }
+}
+
+}  // namespace
 
 saved_study load_study(const json& content) {
-  return stored::decode<saved_study>(content);
+  auto study = stored::decode<saved_study>(content);
+  group_digits(study.plan);
+  for (saved_growth& rate : study.growth) group_digits(rate.plan);
+  study.answer_quotes_limit = study.answer.reason.contains(limit_range(study));
+  return study;
+}
+
+// Before version 1.4, the interval started at the confirmed rate.
+std::string limit_range(const saved_study& study) {
+  return low_to_high(study.limit_per_s.value ? study.limit_per_s : study.highest_rate_per_s,
+                     as_rate_with_unit);
 }
 
 saved_plan_line line_named(const std::vector<saved_plan_line>& plan, std::string_view name) {
@@ -54,14 +83,6 @@ std::string as_quantile_time(const saved_percentile::time& time) {
   if (!time.refused) return (time.at_least ? "> " : "") + as_time(time.s);
   return time.of_grants_s ? fmt::format("refused (grants: {})", as_time(time.of_grants_s))
                           : "refused";
-}
-
-std::string with_grouped_digits(std::string_view text) {
-  const auto grouped = [](std::string_view word) {
-    const std::string digits(word.substr(0, word.find_first_not_of("0123456789")));
-    return with_separators(digits).append(word.substr(digits.size()));
-  };
-  return joined(split(text, ' '), grouped, " ");
 }
 
 std::string low_to_high(const saved_figure& figure, number_format format) {

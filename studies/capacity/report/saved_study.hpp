@@ -151,6 +151,7 @@ struct saved_plan_line : plan_line {
     LOCKMARK_FIELDS(measured, is_upper_bound, lease_s, pause_s, confirmed_server_per_s,
                     server_cpu_ns_per_cycle, cycles_per_s, shards, servers, unit, result)
   } known{};
+  std::string shown_value{}, shown_range{};  // with digit separators; set by load_study()
   LOCKMARK_FIELDS(name, value, range, why, runs, data, saved_as("data", absent_if(true, known)))
 };
 
@@ -215,6 +216,7 @@ struct saved_study : saved_search {
   std::vector<saved_growth> growth;
   report::provenance origin;
   stored::conclusion_section lock_checks;
+  bool answer_quotes_limit = false;  // its reason has limit_range(); set by load_study()
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): it includes the base's list
   LOCKMARK_FIELDS(capacity_schema_version, or_null(answer), wanted_per_s, required, workload, lock,
                   topology, target, scenario, measures_the_harness, fair, optimistic, objectives,
@@ -239,6 +241,8 @@ using study_list = std::vector<saved_study>;
 saved_study record_of(const findings& f);
 // Throws json::type_error.
 saved_study load_study(const json& content);
+// "900/s to 1,100/s"
+std::string limit_range(const saved_study& study);
 
 using number_format = std::string (*)(const number&);
 
@@ -253,8 +257,5 @@ std::string as_quantile_time(const saved_percentile::time& time);
 std::string low_to_high(const saved_figure& figure, number_format format);
 // "12 ms (11 ms to 14 ms)"
 std::string with_interval(const saved_figure& figure, number_format format);
-
-// Adds separators to the numbers in a value of the plan, which is saved without them.
-std::string with_grouped_digits(std::string_view text);
 
 }  // namespace lockmark::capacity

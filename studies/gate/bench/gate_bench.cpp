@@ -155,7 +155,8 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
     const bool has_hung = &side == &candidate_ && gate::has_hung_client(done.written);
     if (has_hung || report::row_of(done.written).verdict().is() != verdicts::grade::error)
       return std::move(done.written);
-    throw run_failure(fmt::format("the {}'s run failed: {}", side.what.name, done.result.why));
+    throw run_failure(
+        fmt::format("the {}'s run failed: {}", side.what.name, done.result.full_why()));
   }
   const auto show = [this, pair] { show_progress(pair); };
   show();
