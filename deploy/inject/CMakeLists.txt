@@ -1,6 +1,6 @@
 lockmark_library(lm_inject OPTIMIZE Og
-  SOURCES  fault_needs.cpp injection.cpp injector_checks.cpp local_injector.cpp
-    network.cpp partition.cpp server_links.cpp
+  SOURCES  fault_needs.cpp injection.cpp local_injector.cpp
+    network.cpp server_links.cpp
   USES lm_base lm_config lm_async lm_faults lm_proxy lm_local)
 lockmark_test(inject_unit_test
   SOURCES  fault_needs_test.cpp partition_test.cpp

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "deploy/inject/partition.hpp"
+#include "deploy/inject/server_links.hpp"
 #include "harness/job/faults/proxy/process.hpp"
 
 namespace lockmark::inject {

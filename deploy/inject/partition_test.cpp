@@ -1,7 +1,7 @@
-#include "deploy/inject/partition.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "deploy/inject/server_links.hpp"
 
 namespace lockmark::inject {
 namespace {

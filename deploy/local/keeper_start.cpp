@@ -40,8 +40,7 @@ void keeper::start() {
       write_file(
           {clock_file(directory_.path(), spec.name), std::string(sizeof(std::int64_t), '\0')});
     }
-    std::for_each(spec.prepare.begin(), spec.prepare.end(),
-                  [this](const command& step) { run_command(step); });
+    for (const command& step : spec.prepare) run_command(step);
     servers_.push_back({std::move(spec)});
   }
   if (with_.between) ask_for_detours();
@@ -101,9 +100,7 @@ void keeper::wait_until_ready(const server& which) {
 
 // Not while one of them is down: the others may be unable to join without it.
 void keeper::wait_until_joined() {
-  for (const server& each : servers_) {
-    if (has_ended(each.pid)) return;
-  }
+  if (std::ranges::any_of(servers_, [this](const server& s) { return has_ended(s.pid); })) return;
   for (const server& each : servers_) {
     if (each.spec.joined.judge != nullptr) wait_for_answer(each, each.spec.joined);
   }

@@ -16,6 +16,7 @@
 
 #include "deploy/local/error.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/strings.hpp"
 
 extern "C" {  // missing in the header of glibc 2.36
 #include <sys/pidfd.h>
@@ -104,8 +105,7 @@ child_process spawn(const launch& what) {
                                         {STDOUT_FILENO, log.get()},
                                         {STDERR_FILENO, log.get()}},
                         .before_exec = set_server_limits};
-  options.environment.insert(options.environment.end(), what.environment.begin(),
-                             what.environment.end());
+  options.environment.append_range(what.environment);
   return start_child(options);
 }
 
@@ -121,10 +121,7 @@ std::string find_program(std::string_view name, std::string_view debian_package)
   const char* path = std::getenv("PATH");
   const std::string folders = fmt::format("{}:/usr/local/sbin:/usr/sbin:/sbin{}",
                                           path == nullptr ? "" : path, versioned_folders());
-  for (std::size_t begin = 0; begin <= folders.size();) {
-    const std::size_t end = std::min(folders.find(':', begin), folders.size());
-    const std::string folder = folders.substr(begin, end - begin);
-    begin = end + 1;
+  for (const std::string_view folder : split(folders, ':')) {
     const std::string program = fmt::format("{}/{}", folder, name);
     if (folder.starts_with('/') && access(program.c_str(), X_OK) == 0) return program;
   }

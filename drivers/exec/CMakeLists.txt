@@ -1,13 +1,13 @@
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec OPTIMIZE O2
-  SOURCES session.cpp link.cpp wire.cpp wire_read.cpp child.cpp adapter_log.cpp adapter_output.cpp
+  SOURCES session.cpp link.cpp wire.cpp wire_read.cpp child.cpp adapter_output.cpp
     call_failures.cpp cycle_wire.cpp
   COLD_SOURCES driver.cpp exec.cpp handshake_warnings.cpp
     library_options.cpp tls_checks.cpp
   USES lm_fingerprint lm_async lm_base lm_config lm_connection_string lm_tls fmt::fmt
     nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
-  SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp
+  SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp
     sources/dependency_list.cpp sources/fingerprint.cpp sources/go_sources.cpp
     sources/library_files.cpp sources/node_imports.cpp sources/sha256.cpp
     sources/source_references.cpp

@@ -16,6 +16,7 @@
 #include "drivers/exec/tls_checks.hpp"
 #include "harness/base/async/cleanup.hpp"
 #include "harness/base/async/credentials.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/process/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/session_override.hpp"
@@ -74,10 +75,9 @@ class exec_driver final : public driver {
 config::target read_target(const std::string& url, const recipe& what) {
   const auto read = config::parse_target(url);
   if (!read) throw usage_error("{}: {}", what.lock, read.error().sentence);
-  const auto& known = what.schemes;
-  if (std::find(known.begin(), known.end(), read->scheme) == known.end()) {
+  if (!std::ranges::contains(what.schemes, read->scheme)) {
     throw usage_error("{} does not support {} targets; the supported schemes are {}", what.lock,
-                      read->scheme, fmt::join(known, ", "));
+                      read->scheme, joined(what.schemes));
   }
   return *read;
 }
@@ -101,9 +101,7 @@ task<config::target> exec_driver::with_current_passwords(loop& l, time_point dea
 std::vector<std::string> exec_driver::known_secrets(const config::target& server) const {
   std::vector<std::string> secrets = secrets_in(setup_.target, server);
   // A user's command may contain further secrets.
-  const auto echoes =
-      echoes_of(what_.has_public_argv ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
-  secrets.insert(secrets.end(), echoes.begin(), echoes.end());
+  secrets.append_range(echoes_of(what_.has_public_argv ? "" : joined(what_.argv, {}, " ")));
   for (const auto& [option, value] : setup_.options) {
     secrets.append_range(config::secrets_in_option(option, value));
   }
@@ -296,8 +294,7 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
       about.emplace_back("client.fixed_lease_ms", fmt::to_string(ready.fixed_lease->count()));
     }
     if (!what_.may_have.empty()) {
-      const auto more = handshake_warnings(ready, setup_.options, what_.argv);
-      warnings_.insert(warnings_.end(), more.begin(), more.end());
+      warnings_.append_range(handshake_warnings(ready, setup_.options, what_.argv));
     }
   } catch (const no_server& e) {
     const bool is_unverified = !transport.empty() && server_.tls.on && !server_.tls.verify;

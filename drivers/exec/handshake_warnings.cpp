@@ -28,8 +28,7 @@ std::vector<std::filesystem::path> sources_of(const std::vector<std::string>& co
     std::error_code unknown;
     const bool is_source = is_adapter_source(word) && word.extension() != ".jar";
     if (!is_source || !std::filesystem::is_regular_file(word, unknown)) continue;
-    const local_sources found = find_local_sources(word);
-    all.insert(all.end(), found.files.begin(), found.files.end());
+    all.append_range(find_local_sources(word).files);
   }
   return all;
 }

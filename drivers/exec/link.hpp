@@ -16,7 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "drivers/exec/adapter_log.hpp"
+#include "drivers/exec/adapter_output.hpp"
 #include "drivers/exec/child.hpp"
 #include "drivers/exec/wire.hpp"
 #include "harness/api/driver.hpp"

@@ -1,24 +1,24 @@
 # Plays and judges the cases. The drivers' conformance tests use it too.
 lockmark_library(lm_audit_cases OPTIMIZE Og
   SOURCES audit.cpp case_list.cpp case_runner.cpp catalogue.cpp conclusion.cpp
-    exploration.cpp symptom_pool.cpp tally.cpp cases/conventions.cpp cases/exclusion.cpp
+    exploration.cpp tally.cpp cases/conventions.cpp cases/exclusion.cpp
     cases/expiry.cpp cases/optimistic.cpp cases/quorum.cpp cases/recovery.cpp cases/renewal.cpp
     cases/sharing.cpp cases/stress.cpp cases/waiting.cpp generated/choices.cpp
     generated/families.cpp generated/fault_sequences.cpp generated/generator.cpp
-    generated/mutation.cpp generated/search.cpp generated/sequence_id.cpp generated/shrinking.cpp
+    generated/mutation.cpp generated/sequence_id.cpp
     generated/thread_sequences.cpp model/checker.cpp model/claims.cpp model/error_rules.cpp
-    model/exclusion_rules.cpp model/history.cpp model/holds.cpp model/key_rules.cpp
-    model/outlook.cpp model/patterns.cpp model/progress_rules.cpp model/refusal_rules.cpp
+    model/exclusion_rules.cpp model/history.cpp model/holds.cpp
+    model/outlook.cpp model/progress_rules.cpp model/refusal_rules.cpp
     model/resource_rules.cpp model/result_rules.cpp stage/bench.cpp
-    stage/calibration.cpp stage/casting.cpp stage/clients.cpp stage/contention.cpp
-    stage/expiry_calibration.cpp stage/grant_check.cpp stage/injector.cpp stage/key_hashes.cpp
-    stage/lifetime.cpp stage/message_proxy.cpp stage/party.cpp stage/player.cpp stage/premises.cpp
-    stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
-    cases/boundaries.cpp generated/boundary_sequences.cpp model/limit_rules.cpp
-    model/blame.cpp model/exceptions.cpp stage/argument_calibration.cpp time_left.cpp
+    stage/calibration.cpp stage/clients.cpp stage/contention.cpp
+    stage/expiry_calibration.cpp stage/injector.cpp stage/key_hashes.cpp
+    stage/message_proxy.cpp stage/party.cpp stage/player.cpp stage/premises.cpp
+    stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
+    cases/boundaries.cpp model/limit_rules.cpp
+    model/blame.cpp model/exceptions.cpp time_left.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
-  SOURCES audit_command.cpp audit_subject.cpp listing.cpp proxy_check.cpp
+  SOURCES audit_command.cpp audit_subject.cpp proxy_check.cpp
     report/accepted.cpp report/findings.cpp report/machine_formats.cpp
     report/output.cpp report/summary.cpp
     slow_requests.cpp

@@ -11,7 +11,7 @@
 #include "studies/audit/case_list.hpp"
 #include "studies/audit/conclusion.hpp"
 #include "studies/audit/exploration.hpp"
-#include "studies/audit/generated/search.hpp"
+#include "studies/audit/generated/families.hpp"
 #include "studies/audit/stage/calibration.hpp"
 #include "studies/audit/time_left.hpp"
 
@@ -394,8 +394,7 @@ audit_result run_audit(const subject& s, const audit_plan& plan) {
 std::vector<audit_case> all_cases(const subject& s) {
   std::vector<audit_case> all = scripted_cases(s);
   for (const phase in : all_phases) {
-    const auto explored = exploration_cases(s, in, {}, {verdict::skip, reason_to_skip(s, in)});
-    all.insert(all.end(), explored.begin(), explored.end());
+    all.append_range(exploration_cases(s, in, {}, {verdict::skip, reason_to_skip(s, in)}));
   }
   all.push_back({"generated.N", "a generated sequence of three clients, with up to two faults"});
   all.push_back({"generated.fault.N", "a generated fault, and what the clients do next"});

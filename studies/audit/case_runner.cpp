@@ -7,7 +7,6 @@
 #include "harness/base/lists.hpp"
 #include "studies/audit/generated/generator.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
-#include "studies/audit/generated/shrinking.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -10,7 +10,6 @@
 #include "studies/audit/catalogue.hpp"
 #include "studies/audit/stage/sequence.hpp"
 #include "studies/audit/stage/stall_monitor.hpp"
-#include "studies/audit/symptom_pool.hpp"
 #include "studies/audit/tally.hpp"
 
 namespace lockmark::audit {

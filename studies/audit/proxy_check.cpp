@@ -5,7 +5,7 @@
 
 #include "harness/base/errors.hpp"
 #include "runner/jobs/run_names.hpp"
-#include "studies/audit/stage/grant_check.hpp"
+#include "studies/audit/stage/calibration.hpp"
 
 namespace lockmark::cli {
 

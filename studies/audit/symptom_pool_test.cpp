@@ -1,7 +1,7 @@
-#include "studies/audit/symptom_pool.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "studies/audit/tally.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -129,7 +129,6 @@ constexpr auto may_name_backends = std::to_array<std::string_view>({
     "studies/table/table_lines.cpp",
     "studies/table/table_record.cpp",
     // Failover and replication of the local Redis, MariaDB and PostgreSQL topologies.
-    "deploy/inject/injector_checks.cpp",
     "deploy/inject/local_injector.cpp",
     "deploy/local/ask.cpp",
     "deploy/local/ask.hpp",

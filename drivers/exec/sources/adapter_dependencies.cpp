@@ -75,10 +75,6 @@ bool is_script_pattern(const std::string& literal) {
          (literal.starts_with('.') || literal.find_first_of("{%*") != std::string::npos);
 }
 
-bool is_python_project(const path& folder) {
-  return has_file(folder / "pyproject.toml") || has_file(folder / "setup.py");
-}
-
 // The folders of the npm workspaces that the package in `root` declares.
 std::vector<path> workspaces_of(const path& root) {
   std::vector<path> members;

@@ -4,13 +4,22 @@
 
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "drivers/exec/sources/code_digest.hpp"
+#include "harness/base/client_code.hpp"
 
 namespace lockmark::exec {
+
+struct client_snapshot {
+  client_code code;
+  std::map<std::filesystem::path, std::string> files;  // the SHA-256 of each file behind the parts
+
+  // The name of a file that no longer has these contents. Empty if there is none.
+  std::string changed_file() const;
+};
 
 // Selects an external client, as a job does.
 struct client_choice {

@@ -59,9 +59,7 @@ std::string library_name(const path& folder) {
 class library_walk {
  public:
   explicit library_walk(const path& root)
-      : root_(root),
-        name_(library_name(root)),
-        is_python_project_(has_file(root / "pyproject.toml") || has_file(root / "setup.py")) {
+      : root_(root), name_(library_name(root)), is_python_project_(is_python_project(root)) {
     visit(root, root.string().find("/node_modules/") != std::string::npos);
   }
 
@@ -147,6 +145,10 @@ path sendable_path(path folder, const std::string& name) {
 bool is_output_file(const path& file) {
   return is_one_of(file.extension().native(), ".log .out .err .pid .tmp .part .jsonl .pyc") ||
          file.string().ends_with('~');
+}
+
+bool is_python_project(const path& folder) {
+  return has_file(folder / "pyproject.toml") || has_file(folder / "setup.py");
 }
 
 bool is_existing_folder(const path& folder) {

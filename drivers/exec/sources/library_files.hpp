@@ -33,6 +33,7 @@ std::filesystem::path sendable_path(std::filesystem::path folder, const std::str
 // A log or a temporary file, which a running client may write.
 bool is_output_file(const std::filesystem::path& file);
 
+bool is_python_project(const std::filesystem::path& folder);
 bool is_existing_folder(const std::filesystem::path& folder);
 
 // Sorted. Empty if the folder cannot be read.

@@ -53,9 +53,7 @@ std::vector<std::string> strings_in(const json& value, int depth = 0) {
   if (value.is_string()) return {value.get<std::string>()};
   std::vector<std::string> found;
   if (!value.is_structured() || depth == deepest) return found;
-  for (const json& inner : value) {
-    for (std::string& text : strings_in(inner, depth + 1)) found.push_back(std::move(text));
-  }
+  for (const json& inner : value) found.append_range(strings_in(inner, depth + 1));
   return found;
 }
 

@@ -71,9 +71,7 @@ std::vector<std::string> string_literals(std::string_view source) {
   constexpr std::string_view embed = "//go:embed ";
   std::vector<std::string> found;
   for (std::string_view line : source_lines(source)) {
-    if (line.starts_with(embed)) {
-      for (const auto name : split_at(line.substr(embed.size()), blanks)) found.emplace_back(name);
-    }
+    if (line.starts_with(embed)) found.append_range(words_in(line.substr(embed.size()), blanks));
     if (is_comment_line(line)) continue;
     for (auto open = line.find_first_of(quotes); open != std::string_view::npos;
          open = line.find_first_of(quotes)) {
@@ -124,9 +122,7 @@ std::vector<std::string> java_names(std::string_view source) {
 std::vector<std::string> requirement_words(std::string_view source) {
   std::vector<std::string> found;
   for (const std::string_view line : source_lines(source)) {
-    for (const auto word : split_at(line.substr(0, line.find('#')), blanks)) {
-      found.emplace_back(word);
-    }
+    found.append_range(words_in(line.substr(0, line.find('#')), blanks));
   }
   return found;
 }

@@ -33,7 +33,7 @@ lockmark_library(lm_agents OPTIMIZE O2
   SOURCES wire/event_codec.cpp far_member.cpp host_clock.cpp local_check.cpp
   COLD_SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
     assignment_writer.cpp coordinator.cpp coordinator_line.cpp file_store.cpp
-    wire/findings_codec.cpp invitation.cpp join_probe.cpp locality.cpp merge_parts.cpp part.cpp
+    wire/findings_codec.cpp invitation.cpp locality.cpp merge_parts.cpp part.cpp
     relay.cpp
   USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base lm_tls fmt::fmt)
 lockmark_test(agents_unit_test

@@ -213,11 +213,6 @@ std::int64_t agent_link::error_ns(std::int64_t at_ns) const {
   return host_clock_.error_ns(at_ns);
 }
 
-time_point agent_link::heard_at() const {
-  const std::lock_guard guard(mutex_);
-  return heard_at_;
-}
-
 std::uint64_t agent_link::connect(std::uint32_t has_run) {
   const std::lock_guard guard(mutex_);
   connected_ = true;

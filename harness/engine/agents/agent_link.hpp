@@ -99,8 +99,6 @@ class agent_link {
     const std::lock_guard guard(mutex_);
     return f(members_);
   }
-  // When it was last heard of, and for how long it was silent at most since the assignment.
-  time_point heard_at() const;
 
   // The side of its calls.
   const std::string& session() const { return session_; }

@@ -51,6 +51,7 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
             who.lock.has.has(feature::optimistic),
             true};
   members_.resize(shape_.participants);
+  std::vector<agent_link*> of_participant(members_.size());
   assignment_writer writer(who, inputs, run);
   for (std::size_t i = 0; i < links_.size(); ++i) {
     std::vector<std::uint32_t> numbers;
@@ -60,11 +61,8 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
     auto [a, access] = writer.write(links_[i]->facts(), numbers);
     for (far_member* m : links_[i]->assign(std::move(a), shape_, std::move(access))) {
       members_[m->number()] = m;
+      of_participant[m->number()] = links_[i];
     }
-  }
-  std::vector<agent_link*> of_participant;
-  for (std::size_t p = 0; p < members_.size(); ++p) {
-    of_participant.push_back(links_[p % links_.size()]);
   }
   clocks_.emplace(std::move(of_participant), shape_.clients);
 }
@@ -215,10 +213,6 @@ void agent_worker_pool::save_client_log(agent_link& link) const {
   }
 }
 
-agent_link& agent_worker_pool::link_of(std::uint32_t participant) const {
-  return *links_[participant % links_.size()];
-}
-
 bool agent_worker_pool::lives(std::uint32_t which) const {
   return !members_.at(which)->gone();
 }
@@ -255,7 +249,7 @@ task<std::optional<time_point>> agent_worker_pool::send(loop& l, std::uint32_t w
   request.set_action(action_of(what));
   request.set_participant(which);
   request.set_only_if_holding(only_if_holding);
-  agent_link& link = link_of(which);
+  agent_link& link = *links_[which % links_.size()];
   const std::uint64_t id = link.send_signal(request);
   const std::optional<std::int64_t> at_ns = co_await result_of(l, link, id);
   if (!at_ns && what != faults::participant_signal::resume) {
@@ -315,12 +309,6 @@ run::load_host host_of(const agent_link& link, std::vector<std::uint32_t> partic
           link.late_ns(),    link.lost(),       link.is_relayed()};
 }
 
-std::vector<far_member*> agent_worker_pool::of_agent(std::size_t i) const {
-  std::vector<far_member*> all;
-  for (std::size_t p = i; p < members_.size(); p += links_.size()) all.push_back(members_[p]);
-  return all;
-}
-
 void agent_worker_pool::tell_of_relays(run::result& r) const {
   const auto relayed = std::ranges::count_if(links_, &agent_link::is_relayed);
   if (relayed == 0) return;
@@ -337,7 +325,8 @@ void agent_worker_pool::tell(run::result& r) const {
     const host_facts& facts = l.facts();
     run::load_host host = host_of(l, {});
     std::int64_t known_until_ns = 0;
-    for (const far_member* m : of_agent(i)) {
+    for (std::size_t p = i; p < members_.size(); p += links_.size()) {
+      const far_member* const m = members_[p];
       host.participants.push_back(m->number());
       if (m->death()) deaths.push_back(*m->death());
       if (!m->lost()) continue;

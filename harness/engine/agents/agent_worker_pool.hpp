@@ -86,8 +86,6 @@ class agent_worker_pool final : public run::separate_pool, public faults::partic
   void order();
   template <class F>
   bool each_member(F is_so) const;
-  std::vector<far_member*> of_agent(std::size_t i) const;
-  agent_link& link_of(std::uint32_t participant) const;
   task<std::optional<std::int64_t>> result_of(loop& l, agent_link& link, std::uint64_t signal);
   void save_client_log(agent_link& link) const;
   void tell_of_relays(run::result& r) const;

@@ -245,8 +245,7 @@ void coordinator_line::hear(const wire::ToAgent& message) {
 
 void coordinator_line::call_stamps() {
   while (pause(quick_burst_every)) {
-    if (!welcomed()) continue;
-    exchange_stamps();
+    if (welcomed()) exchange_stamps();
   }
 }
 

@@ -43,11 +43,10 @@ part_writer::part_writer(std::filesystem::path folder, const wire::Hello& agent,
   const config::job job = config::parse_job(assignment.job(), "the coordinator's job");
   assignment.set_job(config::print_job(config::redacted(job)));
   wire::PartRecord record;
-  record.set_at_ns(at_ns);
   *record.mutable_beginning()->mutable_agent() = agent;
   *record.mutable_beginning()->mutable_assignment() = std::move(assignment);
   record.mutable_beginning()->set_wall_ns(wall_ns);
-  write(record);
+  write(record, at_ns);
 }
 
 part_writer::~part_writer() {
@@ -58,35 +57,33 @@ part_writer::~part_writer() {
   std::filesystem::remove(folder_, ignored);
 }
 
-void part_writer::write(const wire::PartRecord& record) {
+void part_writer::write(wire::PartRecord& record, std::int64_t at_ns) {
+  record.set_at_ns(at_ns);
   const std::string bytes = record.SerializeAsString();
   out_ << little_endian(bytes.size(), size_bytes) << bytes;
 }
 
 void part_writer::add(const exchange& e, std::int64_t at_ns) {
   wire::PartRecord record;
-  record.set_at_ns(at_ns);
   wire::Exchange& x = *record.mutable_exchange();
   x.set_sent_ns(e.sent_ns);
   x.set_received_ns(e.received_ns);
   x.set_answered_ns(e.answered_ns);
   x.set_heard_ns(e.heard_ns);
   x.set_drift_ppm(e.drift_ppm);
-  write(record);
+  write(record, at_ns);
 }
 
 void part_writer::add(const wire::Orders& o, std::int64_t at_ns) {
   wire::PartRecord record;
-  record.set_at_ns(at_ns);
   *record.mutable_orders() = o;
-  write(record);
+  write(record, at_ns);
 }
 
 void part_writer::add_report(const std::string& bytes, std::int64_t at_ns) {
   wire::PartRecord record;
-  record.set_at_ns(at_ns);
   record.set_report(bytes);
-  write(record);
+  write(record, at_ns);
 }
 
 bool part_writer::keep() {

@@ -32,7 +32,7 @@ class part_writer {
   const std::filesystem::path& folder() const { return folder_; }
 
  private:
-  void write(const wire::PartRecord& record);
+  void write(wire::PartRecord& record, std::int64_t at_ns);
 
   const std::filesystem::path folder_;
   std::ofstream out_;

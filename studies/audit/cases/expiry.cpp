@@ -56,7 +56,7 @@ sequence late_renewal_fails(const subject& s) {
 }
 
 sequence lease_expires(const subject&) {
-  return {.timing = pace::expiring, .cast = apart(2), .steps = {take(A), take(B), release(B)}};
+  return expiring(apart(2), {take(A), take(B), release(B)});
 }
 
 sequence release_after_expiry(const subject& s) {
@@ -67,48 +67,38 @@ sequence release_after_expiry(const subject& s) {
 }
 
 sequence release_after_takeover(const subject&) {
-  return {.timing = pace::expiring,
-          .cast = apart(3),
-          .steps = {take(A), take(B), release(A), guard(C), release(B)}};
+  return expiring(apart(3), {take(A), take(B), release(A), guard(C), release(B)});
 }
 
 sequence release_after_neighbor(const subject&) {
-  return {.timing = pace::expiring,
-          .cast = neighbors(),
-          .steps = {take(A), take(B), release(A), guard(C), release(B)}};
+  return expiring(neighbors(), {take(A), take(B), release(A), guard(C), release(B)});
 }
 
 // A waits until B's lease has ended, or for longer if B can renew it.
 sequence validity_after_wait(const subject& s) {
   if (!s.can_renew()) {
-    return {.timing = pace::expiring,
-            .cast = apart(3),
-            .steps = {take(B), wait(A), finish(A), probe(C), release(A)}};
+    return expiring(apart(3), {take(B), wait(A), finish(A), probe(C), release(A)});
   }
-  return {.timing = pace::expiring,
-          .cast = apart(3),
-          .steps = {take(B), keep(B), wait(A), sleep(s.lease * 9 / 8), release(B), finish(A),
-                    probe(C), release(A)}};
+  return expiring(apart(3), {take(B), keep(B), wait(A), sleep(s.lease * 9 / 8), release(B),
+                             finish(A), probe(C), release(A)});
 }
 
 sequence holder_killed(const subject& s) {
   if (s.expires_late()) return killed_with_long_lease(s);
-  sequence planned{.timing = pace::expiring, .cast = apart(2), .steps = {take(A)}};
+  sequence planned = expiring(apart(2), {take(A)});
   append_under(planned, {fault_kind::kill}, {wait(B, wait_for_takeover(s)), finish(B), release(B)});
   return planned;
 }
 
 sequence holder_killed_during_wait(const subject& s) {
-  sequence planned{
-      .timing = pace::expiring,
-      .cast = apart(3),
-      .steps = {take(A), wait(B, wait_for_takeover(s) + s.tolerance), visit(C, a_moment), sleep()}};
+  sequence planned = expiring(apart(3), {take(A), wait(B, wait_for_takeover(s) + s.tolerance),
+                                         visit(C, a_moment), sleep()});
   append_under(planned, {fault_kind::kill}, {finish(B), release(B), finish(C), finish(B)});
   return planned;
 }
 
 sequence holder_paused(const subject&) {
-  sequence planned{.timing = pace::expiring, .cast = apart(3), .steps = {take(A)}};
+  sequence planned = expiring(apart(3), {take(A)});
   append_under(planned, {fault_kind::pause}, {take(B)});
   append(planned, {release(A), guard(C, a_moment), release(B)});
   return planned;

@@ -8,10 +8,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-sequence expiring(std::vector<cast_member> cast, std::vector<step> steps) {
-  return {.timing = pace::expiring, .cast = std::move(cast), .steps = std::move(steps)};
-}
-
 duration leases(const subject& s, int quarters) {
   return lease_at(s, pace::expiring) * quarters / 4;
 }

@@ -67,6 +67,11 @@ inline std::vector<cast_member> neighbors() {
   return {{side::own, 0}, {side::own, 0}, {side::rival, 1}};
 }
 
+// A sequence with a short lease and session timeout.
+inline sequence expiring(std::vector<cast_member> cast, std::vector<step> steps) {
+  return {.timing = pace::expiring, .cast = std::move(cast), .steps = std::move(steps)};
+}
+
 // Adds `count` clients in as few new processes as possible, and returns the number of the first.
 inline std::uint8_t add_clients(sequence& to, side uses, std::uint32_t count) {
   const auto first = static_cast<std::uint8_t>(to.cast.size());

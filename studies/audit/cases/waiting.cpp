@@ -93,10 +93,8 @@ sequence neighbors_compete(const subject&) {
 
 sequence waiter_outlasts_leases(const subject& s) {
   const duration span = 2 * time_to_outlast(contract_of(s, pace::expiring));
-  return {.timing = pace::expiring,
-          .cast = apart(3),
-          .steps = {take(A), keep(A), wait(B, span + 3 * s.tolerance), sleep(span), release(A),
-                    finish(B), probe(C), release(B)}};
+  return expiring(apart(3), {take(A), keep(A), wait(B, span + 3 * s.tolerance), sleep(span),
+                             release(A), finish(B), probe(C), release(B)});
 }
 
 }  // namespace lockmark::audit::cases

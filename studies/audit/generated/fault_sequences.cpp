@@ -143,8 +143,7 @@ class fault_sequence_writer {
         {pick_.call(A)}};
     if (about_.can_renew()) all.push_back({release(A), take(B), {action::renew_again, A}});
     if (has_neighbor()) all.push_back({probe(C, 1), release(C), release(D), take(D)});
-    const std::vector<step> next = pick_.among(all);
-    made_.steps.insert(made_.steps.end(), next.begin(), next.end());
+    made_.steps.append_range(pick_.among(all));
   }
 
   choices& pick_;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,5 +24,10 @@ std::string reason_against(const subject& s, const sequence& generated);
 std::size_t count_parts(const sequence& generated);
 // A fault is removed with its first step.
 sequence without_parts(const sequence& generated, const std::vector<std::size_t>& parts);
+
+// Makes a failing sequence smaller while it keeps failing in the same way. `still_fails` plays a
+// sequence. Several calls of it run at the same time. No new round of them starts after `end`.
+task<sequence> shrink(loop& l, sequence failing, std::function<task<bool>(sequence)> still_fails,
+                      time_point end);
 
 }  // namespace lockmark::audit

@@ -8,9 +8,7 @@
 
 #include "drivers/framing/framing.hpp"
 #include "studies/audit/generated/families.hpp"
-#include "studies/audit/generated/search.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
-#include "studies/audit/generated/shrinking.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -72,9 +72,7 @@ class claim_finder {
     for (const fault_record& f : history_.faults) {
       if (!f.hits(c.process) || f.began > c.ended || f.ended < c.began) continue;
       if (f.what == disruption::exit) return f.began;
-      if (f.what != disruption::latency && f.what != disruption::minority) {
-        last = std::max(last, f.ended);
-      }
+      if (!f.only_degrades()) last = std::max(last, f.ended);
     }
     return last;
   }
@@ -244,8 +242,7 @@ bool is_blocked_at(const lock_contract& lock, const history& h,
                    const std::vector<const claim*>& claims, const call_record& asking,
                    time_point t) {
   const auto cuts_off = [&](const fault_record& f) {
-    return f.hits(asking.process) && f.began <= t && t < f.ended && f.what != disruption::latency &&
-           f.what != disruption::minority;
+    return f.hits(asking.process) && f.began <= t && t < f.ended && !f.only_degrades();
   };
   if (std::ranges::any_of(h.faults, cuts_off)) return true;
   std::vector<const call_record*> holders;

@@ -1,6 +1,7 @@
 // What happened in one attempt at a case, as plain values.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -78,6 +79,12 @@ struct fault_record {
   bool drops_message = false;  // the delayed message never arrives
 
   bool hits(std::uint32_t other) const { return process == other || process == every_process; }
+  // The client can still reach enough servers.
+  bool only_degrades() const { return what == disruption::latency || what == disruption::minority; }
+  // The client waits, with its connections intact.
+  bool stalls_client() const {
+    return what == disruption::delay || what == disruption::partition || what == disruption::pause;
+  }
 };
 
 // A request on the wire, at the time when the proxy passed it to the server.
@@ -135,5 +142,10 @@ bool is_within_outage(const history& h, const call_record& c);
 
 // The requests that name the call's key. Empty if they could be those of another call.
 std::vector<const request_record*> requests_of(const history& h, const call_record& c);
+
+// Summarizes the clients' behavior without times, keys and owners. Each client's requests, kinds of
+// reply and results form a chain. A pattern is the hash of three consecutive links, so a polling
+// loop has the same patterns however often it repeats.
+std::set<std::size_t> patterns_in(const history& h);
 
 }  // namespace lockmark::audit

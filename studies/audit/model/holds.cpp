@@ -14,8 +14,7 @@ constexpr std::size_t requests_per_attempt = 8;  // at most
 
 // How long the fault can keep a client from renewing its lease or session.
 duration silence_of(const fault_record& f) {
-  if (f.what == disruption::cancel || f.what == disruption::latency) return {};
-  if (f.what == disruption::minority) return {};
+  if (f.what == disruption::cancel || f.only_degrades()) return {};
   if (f.ended == never) return duration::max() / 4;
   const duration length = f.ended - f.began;
   if (f.what == disruption::outage) return 2 * length + reconnect_time;  // clients back off

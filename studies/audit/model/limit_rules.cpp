@@ -13,11 +13,6 @@ namespace lockmark::audit {
 
 namespace {
 
-bool stalls_client(const fault_record& f) {
-  return f.what == disruption::delay || f.what == disruption::partition ||
-         f.what == disruption::pause;
-}
-
 bool was_paused(const history& h, std::uint32_t process, time_point from, time_point until) {
   return std::ranges::any_of(h.faults, [&](const fault_record& f) {
     return f.what == disruption::pause && f.hits(process) && f.began < until && f.ended > from;
@@ -30,7 +25,7 @@ bool has_outlasted_lock(const evidence& e, const call_record& c) {
   const duration lifetime = e.lock.has_lease() ? c.lease : e.lock.session_timeout;
   return lifetime > duration{} && std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
            const time_point expired = std::max(f.began, c.began) + lifetime;
-           const bool stalls = stalls_client(f) || f.what == disruption::outage;
+           const bool stalls = f.stalls_client() || f.what == disruption::outage;
            if (!f.hits(c.process) || !stalls || std::min(f.ended, c.ended) < expired) return false;
            return f.what != disruption::pause ||
                   std::ranges::any_of(e.h.requests, [&](const request_record& r) {
@@ -91,7 +86,7 @@ void judge_two_holders(const evidence& e, const hold& stale, time_point at, judg
 bool blocks_beyond_expiry(const evidence& e, const std::vector<claim>& claims,
                           const call_record& stalled, const pursuit& p, judgement& found) {
   const fault_record* const stall = fault_during(e.h, stalled);
-  if (time_to_expire(e.lock) == duration{} || e.lock.is_fair || !stalls_client(*stall))
+  if (time_to_expire(e.lock) == duration{} || e.lock.is_fair || !stall->stalls_client())
     return false;
   if (stall->what == disruption::delay || fault_before_end(e.h, *p.last) != nullptr) return false;
   const time_point expired = std::max(stall->began + time_to_expire(e.lock), p.first->began);
@@ -157,8 +152,7 @@ void judge_blocking(const evidence& e, const std::vector<claim>& claims, const p
     if (c.origin->key != last.key || c.limit == nullptr || c.from > at || c.until < at) continue;
     if (c.is_in_call && c.until <= e.h.now && at - p.first->began < e.lock.tolerance) continue;
     const fault_record* const fault = fault_between(e.h, c.origin->process, at, at);
-    if (fault != nullptr && fault->what != disruption::latency &&
-        fault->what != disruption::minority) {
+    if (fault != nullptr && !fault->only_degrades()) {
       found.limits.emplace_back(c.limit);
     } else if (!c.is_in_call && found.note.empty()) {
       // The client could clean up, so this is no limit. The contract does not require it to.

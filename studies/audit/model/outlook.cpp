@@ -33,7 +33,7 @@ outlook look_ahead(const lock_contract& lock, const history& h, const call_recor
     const fault_record* const fault = fault_during(h, *c.origin);
     if (fault == nullptr || fault->ended != never || fault->what == disruption::exit) continue;
     if (fault->what == disruption::delay || time_to_expire(lock) == duration{}) continue;
-    if (fault->what == disruption::latency || fault->what == disruption::minority) continue;
+    if (fault->only_degrades()) continue;
     c.until = std::min(c.until, fault->began + time_to_expire(lock));
     c.ends_by_expiry = lock.has_lease();
   }
@@ -91,7 +91,7 @@ time_point due_at(const lock_contract& lock, const history& h, const call_record
   time_point due = c.began + c.wait + lock.tolerance;
   for (const fault_record& f : h.faults) {
     if (f.began > c.ended || f.what == disruption::cancel) continue;
-    const bool is_lasting = f.what == disruption::latency || f.what == disruption::minority;
+    const bool is_lasting = f.only_degrades();
     if (f.hits(c.process)) {
       const time_point ended = is_lasting ? f.began : f.ended;
       due = std::max(due, later_by(std::max(c.began + c.wait, ended), lock.recovery));

@@ -135,9 +135,7 @@ bool may_be_blocked(const evidence& e, const hold& held, time_point at) {
   return std::ranges::any_of(e.h.calls, [&](const call_record& c) {
     if (c.key != held.grant->key || c.process == held.grant->process) return false;
     return std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
-      const bool is_stall = f.what == disruption::delay || f.what == disruption::partition ||
-                            f.what == disruption::pause;
-      return is_stall && f.hits(c.process) && c.began < f.began && f.began < c.ended &&
+      return f.stalls_client() && f.hits(c.process) && c.began < f.began && f.began < c.ended &&
              f.began < at && f.ended > held.since() && can_end_hold(e.lock, f);
     });
   });

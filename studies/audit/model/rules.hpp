@@ -65,10 +65,8 @@ void check_crashes(const evidence& e, judgement& found);
 // Its witness is the refused call.
 std::optional<violation> find_wrong_refusal(const evidence& e, const std::vector<claim>& claims);
 
-// key_rules.cpp
-void blame_other_key(const evidence& e, judgement& found);
-
 // blame.cpp
+void blame_other_key(const evidence& e, judgement& found);
 // `p` was not served by `due`, although a correct lock would have been free since `free_since`.
 violation explain_wait(const evidence& e, const pursuit& p, time_point free_since, time_point due);
 // Adds the finding to a result of find_wrong_refusal().

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "studies/audit/model/patterns.hpp"
+#include "studies/audit/model/history.hpp"
 #include "studies/audit/model/testing/story.hpp"
 
 namespace lockmark::audit {

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "harness/base/lists.hpp"
 #include "harness/job/target/proxied.hpp"
 #include "studies/audit/model/checker.hpp"
 
@@ -24,18 +25,14 @@ bool is_renewing(const subject& s, const actor& in) {
 // The URL's hosts come first, in their order.
 std::vector<host_port> servers_of(const subject& s) {
   const config::target target = config::parse_target(s.target).value();
-  std::vector<host_port> all;
-  const auto add = [&all](const host_port& server) {
-    if (std::ranges::count(all, server) == 0) all.push_back(server);
-  };
-  for (const host_port& host : target.hosts) add(host);
-  for (const auto& [announced, reached] : target.nat) add(reached);
+  std::vector<host_port> all = target.hosts;
+  for (const auto& [announced, reached] : target.nat) all.push_back(reached);
   for (const std::string& name : s.hidden_servers) {
     const auto colon = name.rfind(':');
     const auto port = static_cast<std::uint16_t>(std::stoul(name.substr(colon + 1)));
-    add(target.reached_at({name.substr(0, colon), port}));
+    all.push_back(target.reached_at({name.substr(0, colon), port}));
   }
-  return all;
+  return distinct(all);
 }
 
 }  // namespace

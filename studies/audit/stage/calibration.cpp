@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
-#include "studies/audit/stage/grant_check.hpp"
+#include "studies/audit/stage/clients.hpp"
 #include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {
@@ -105,6 +106,103 @@ task<void> try_waiting(stage& s) {
   co_await waiter.finish(waiting, wait);
 }
 
+constexpr const char* without_request =
+    "acquire reports success without sending a request to the server (is an await missing?)";
+constexpr const char* without_reply =
+    "acquire reports success before the server has replied (is an await missing?)";
+
+task<void> acquire_unanswered(stage& s) {
+  const party only = co_await s.join({.clients = 2});
+  // A library may discover other addresses in its first call.
+  const bool works = co_await only.tries_for(s.about().tolerance, 1s);
+  if (!works) co_return;
+  const call_record first = only.last_call().record;
+  co_await only.release();
+  only.network().set(proxy_mode::hold);
+  const std::uint64_t bytes_before = only.network().bytes_from_client();
+  const call_ptr held = only.start(operation::acquire, patience, s.about().tolerance, 1);
+  co_await only.finish(held, std::min<duration>(200ms + 2 * (first.ended - first.began), 600ms));
+  if (!held->succeeded()) {
+    only.network().set(proxy_mode::pass);
+    co_await only.finish(held, patience);
+    co_return;
+  }
+  co_await s.l().sleep_for(100ms);  // for a request that the call did not wait for
+  const bool has_sent = only.network().bytes_from_client() > bytes_before;
+  const party rival = co_await s.join_rival();
+  co_await rival.tries_for(0s, 300ms, 1);
+  subject& lock = s.run().calibrated();
+  if (rival.last_call().succeeded()) {
+    lock.false_grant = has_sent ? without_reply : without_request;
+    lock.bypasses_proxy = false;
+  } else {
+    lock.bypasses_proxy = true;
+  }
+}
+
+// Holds back all traffic while the client acquires a new key. If it gets the lock anyway, another
+// process shows why: either nothing was locked (subject::false_grant), or the client has another
+// way to the server (subject::bypasses_proxy). Heartbeats through the proxy cannot hide either.
+task<void> check_grants(bench& on) {
+  const subject& lock = on.about();
+  if (!lock.is_external || lock.in_process || !has_rival(lock)) co_return;
+  stage s(on);
+  const stage::script play = acquire_unanswered;
+  co_await s.play(play);
+}
+
+task<void> check_and_clean_up(bench& on) {
+  co_await on.prepare();
+  co_await check_grants(on);
+  co_await on.close_sessions();
+  co_await on.wipe();
+}
+
+// Each way. A real try gets a free lock on any network, but a very short timeout does not.
+constexpr duration latency_for_tries = 15ms;
+
+// A wait of zero is a try if it gets a free lock, and returns from a held one. Each script gives up
+// with the reason otherwise. They check nothing else, so that the bugs of a real try are left for
+// the cases to find. One grant, of a used key or a new one, is enough.
+task<void> try_free_lock(stage& s, bool& works) {
+  const party trying = co_await s.join({.is_victim = true});
+  co_await trying.take();
+  co_await trying.release();
+  if (!s.about().in_process) trying.network().set_latency(latency_for_tries);
+  const std::uint32_t new_key = 1;
+  works = co_await trying.tries_for(a_moment, 0s);
+  if (!works && !trying.is_busy()) works = co_await trying.tries_for(0s, 0s, new_key);
+  if (!works) stage::give_up("acquire of a free lock returns: " + trying.last_call().text());
+}
+
+task<void> try_held_lock(stage& s, bool& works) {
+  const party trying = co_await s.join({.is_victim = true});
+  const party holder = co_await s.join_rival();
+  co_await holder.take();
+  const call_ptr tried = trying.start(operation::acquire, 0s, s.about().tolerance);
+  const bool has_returned = co_await trying.finish(tried, s.about().tolerance * 2 / 3);
+  if (!has_returned) {
+    co_await holder.release();
+    co_await trying.finish(tried, a_moment);
+    stage::give_up("acquire keeps waiting for a held lock, as if zero meant no limit");
+  }
+  if (tried->record.failed()) stage::give_up("acquire of a held lock returns: " + tried->text());
+  works = true;
+}
+
+// Some libraries use the acquirer's lease to decide whether another client's hold has expired.
+task<void> try_mixed_leases(stage& s) {
+  const party brief = co_await s.join(s.short_lived_victim());
+  const party lasting = co_await s.join_rival();
+  const party rival = co_await s.join_rival(s.short_lived());
+  co_await lasting.take(1);
+  co_await brief.take();
+  brief.pause();
+  const bool is_displaced = co_await rival.tries_for(rival.lease() * 5 / 4, a_moment, 1);
+  const bool takes_over = co_await lasting.tries_for(1s, a_moment);
+  s.run().calibrated().can_mix_leases = takes_over && !is_displaced;
+}
+
 }  // namespace
 
 void notice_feature(bench& on, features added, const std::string& name, const std::string& sign) {
@@ -150,6 +248,45 @@ task<std::string> try_client(bench& on) {
   if (on.about().is_serial || on.about().bypasses_proxy) co_await on.close_sessions();
   if (on.about().bypasses_proxy) on.calibrated().in_process = true;
   co_return std::string{};
+}
+
+bool bypasses_proxy(const subject& s) {
+  constexpr std::uint32_t keys = 4;
+  const real_clock clock;
+  loop l{clock};
+  bench own(l, s, keys, 1);
+  run_to_end(l, check_and_clean_up(own));
+  return own.about().bypasses_proxy;
+}
+
+task<void> calibrate_tries(bench& on) {
+  subject& lock = on.calibrated();
+  if (!lock.is_external || !has_rival(lock) || !lock.false_grant.empty()) co_return;
+  if (lock.has(feature::optimistic)) co_return;
+  for (const auto check : std::array{try_free_lock, try_held_lock}) {
+    bool works = false;
+    const stage::script play = [check, &works](stage& s) { return check(s, works); };
+    const attempt tried = co_await play_twice(on, play);
+    if (works) continue;
+    lock.cannot_try = true;
+    if (lock.client.has_no_timeout || on.is_stopping()) co_return;
+    on.remark(
+        "try-locks were not checked. Make the adapter call the library's try-lock for a wait of "
+        "zero; if it already does, this is a bug in the library. With that wait, " +
+        tried.finding);
+    co_return;
+  }
+}
+
+task<void> calibrate_mixed_leases(bench& on) {
+  const subject& lock = on.about();
+  const bool is_exclusive = most_holders(lock) == 1;
+  const bool has_two_leases =
+      lock.has(feature::lease) && lease_at(lock, pace::lasting) == long_lease;
+  if (!is_exclusive || !has_two_leases || lock.cannot_take_over) co_return;
+  stage mixed(on);
+  const stage::script play = try_mixed_leases;
+  co_await mixed.play_in_lane(play);
 }
 
 }  // namespace lockmark::audit

@@ -1,8 +1,9 @@
+#include "studies/audit/stage/calibration.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "studies/audit/stage/key_hashes.hpp"
-#include "studies/audit/stage/lifetime.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -2,11 +2,15 @@
 // failed and releases, while the sequence goes on with other clients.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
+#include <vector>
 
 #include "studies/audit/model/outlook.hpp"
+#include "studies/audit/stage/sequence.hpp"
 #include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {
@@ -75,5 +79,14 @@ class clients {
   const client* held_back_ = nullptr;
   time_point hold_ends_{};
 };
+
+role role_in(const subject& s, const sequence& plan, side uses);
+
+// Adds the cast to `all`, and returns it in the order of the plan.
+task<std::vector<client*>> join_cast(stage& s, const sequence& plan, clients& all);
+
+// The same for the clients that take all permits of a semaphore but one.
+using crowd_by_key = std::map<std::uint32_t, std::vector<client*>>;
+task<crowd_by_key> join_crowd(stage& s, const sequence& plan, clients& all);
 
 }  // namespace lockmark::audit

@@ -6,12 +6,53 @@
 #include "harness/job/values/quantity.hpp"
 #include "studies/audit/model/holds.hpp"
 #include "studies/audit/stage/calibration.hpp"
-#include "studies/audit/stage/lifetime.hpp"
+#include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {
 namespace {
 
 using namespace std::chrono_literals;
+
+// Whether the lifetime of this lock is its session timeout rather than its lease.
+bool lives_by_session(const subject& s) {
+  return s.has(feature::session_timeout) && !s.has(feature::lease);
+}
+
+// Up to `elapsed` of the time had passed when it was read. Configured times are round numbers.
+duration rounded_lifetime(duration left, duration elapsed) {
+  if (left == duration::max()) return left;
+  for (const duration unit : {1000ms, 100ms}) {
+    const duration round = (left + unit - duration{1}) / unit * unit;
+    if (round <= left + elapsed + 1ms) return round;
+  }
+  return left;
+}
+
+// The lock's keys are those that its release removes. Others may be counters or signals.
+task<void> watch_one_hold(stage& s, duration lease, lifetime& found) {
+  const party holder = co_await s.join({.lease = lease, .is_victim = true});
+  const grant got = co_await holder.take();
+  if (s.about().client.reports_validity && got.valid_until != never)
+    found.promised = got.valid_until - s.l().now();
+  const key_expiries held = co_await holder.network().read_expiries(s.in(1s));
+  const duration elapsed = s.l().now() - holder.last_call().record.began;
+  co_await holder.give_up();
+  const key_expiries released = co_await holder.network().read_expiries(s.in(1s));
+  found.shown = holder.network().session_timeout();
+  for (const auto& [key, left] : held) {
+    if (released.contains(key)) continue;
+    found.shown = std::max(found.shown.value_or(0s), rounded_lifetime(left, elapsed));
+  }
+}
+
+// Acquires and releases a lock with the times of this pace.
+task<void> read_lifetime(bench& on, pace timing, lifetime& found) {
+  const duration lease = lease_at(on.about(), timing);
+  found.asked = lives_by_session(on.about()) ? session_timeout_for(on.about(), lease) : lease;
+  const stage::script play = [lease, &found](stage& s) { return watch_one_hold(s, lease, found); };
+  stage s(on);
+  co_await s.play(play);
+}
 
 // The renewals of a watchdog are requests that no call explains.
 task<void> watch_live_holder(stage& s, bool& seems_to_renew) {
@@ -195,6 +236,19 @@ task<void> calibrate_expiry(bench& on) {
     notice_feature(on, feature::session_bound, "session-bound", "its lock ends with its process");
   }
   if (seen.dead.replaced == takeover::later) co_await verify_connection_bound(on);
+}
+
+std::optional<duration> own_lifetime(const lifetime& brief, const lifetime& lasting) {
+  constexpr duration accuracy = 500ms;
+  if (!brief.shown || !lasting.shown || *brief.shown == duration::max()) return std::nullopt;
+  if (lasting.promised - accuracy > *lasting.shown || *brief.shown < accuracy / 2)
+    return std::nullopt;
+  const auto is_near = [accuracy](duration a, duration b) {
+    return std::chrono::abs(a - b) < accuracy;
+  };
+  const bool is_constant = is_near(*brief.shown, *lasting.shown);
+  const bool is_minimum = is_near(*lasting.shown, lasting.asked) && *brief.shown > brief.asked + 1s;
+  return is_constant || is_minimum ? brief.shown : std::nullopt;
 }
 
 }  // namespace lockmark::audit

@@ -7,7 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "studies/audit/model/rules.hpp"
-#include "studies/audit/stage/casting.hpp"
+#include "studies/audit/stage/clients.hpp"
 #include "studies/audit/stage/injector.hpp"
 #include "studies/audit/stage/premises.hpp"
 

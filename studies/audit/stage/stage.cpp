@@ -12,8 +12,8 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "studies/audit/model/history.hpp"
 #include "studies/audit/model/holds.hpp"
-#include "studies/audit/model/patterns.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -193,10 +193,8 @@ void stage::add_verdict(attempt& result) {
   }
   result.is_proof = worst.is_proof;
   result.is_fault_free = h.faults.empty();
-  for (const violation& v : found.violations) {
-    const std::string id(name_of(v.broken));
-    if (std::ranges::count(result.rules, id) == 0) result.rules.push_back(id);
-  }
+  result.rules =
+      distinct(found.violations, [](const violation& v) { return std::string(name_of(v.broken)); });
   if (seats_.empty()) add_calls_before(h, worst.at, notes_->log);
   for (const call_record* c : {worst.culprit, worst.witness}) {
     if (c == nullptr || seats_.empty()) continue;

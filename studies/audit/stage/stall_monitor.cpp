@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "harness/base/async/cleanup.hpp"
+
 namespace lockmark::audit {
 namespace {
 
@@ -17,15 +19,11 @@ task<void> stall_monitor::watch_during(std::function<task<void>()> work, bool us
   cycle_began_ = time_point::max();
   scope watching{bench_.l()};
   watching.spawn(watch(uses_client));
-  std::exception_ptr failure;
-  try {
-    co_await work();
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  is_stopped_ = true;
-  co_await watching.join();
-  if (failure) std::rethrow_exception(failure);
+  const auto stop_watching = [&] {
+    is_stopped_ = true;
+    return watching.join();
+  };
+  co_await with_cleanup(work(), stop_watching);
 }
 
 task<void> stall_monitor::watch(bool uses_client) {

@@ -107,10 +107,6 @@ struct subject {
   bool has_reader() const { return reader.make != nullptr; }
   // One process can have both readers and writers.
   bool can_mix_modes() const { return has_reader() && kind.takes_any_option; }
-  // The lock ends when the connection closes.
-  bool is_connection_bound() const {
-    return has(feature::session_bound) && !has(feature::session_timeout);
-  }
   // The lock ends when its holder is silent for long enough.
   bool can_expire() const { return has(feature::lease) || has(feature::session_timeout); }
   // The library's own lease or session timeout is longer than a case can wait.
