@@ -23,6 +23,22 @@ std::string joined(const Range& all, Text text = {}, std::string_view between = 
   return list;
 }
 
+// The elements for which `wanted` is true, in their order.
+template <class T, class Predicate>
+std::vector<T> filtered(std::vector<T> all, Predicate wanted) {
+  std::erase_if(all, std::not_fn(wanted));
+  return all;
+}
+
+// The result of `value` for each element.
+template <class Range, class Value>
+auto transformed(const Range& all, Value value) {
+  std::vector<std::decay_t<std::invoke_result_t<Value, decltype(*all.begin())>>> results;
+  results.reserve(all.size());
+  for (const auto& one : all) results.push_back(std::invoke(value, one));
+  return results;
+}
+
 // What `value` gives for each: each once, in the order of the first.
 template <class Range, class Value = std::identity>
 auto distinct(const Range& all, Value value = {}) {

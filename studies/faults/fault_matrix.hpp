@@ -75,4 +75,8 @@ std::string verdict_text(const fault_cell& cell);
 output faults_output(const std::vector<recorded_run>& runs,
                      const std::vector<std::string>& skipped);
 
+// The conclusion, which names the worst result and counts the others, the timeline of the worst
+// result that has one, and the summary's list of results.
+void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to);
+
 }  // namespace lockmark::report

@@ -12,7 +12,6 @@
 #include "harness/output/text/text.hpp"
 #include "harness/output/verdict_view.hpp"
 #include "studies/faults/fault_matrix.hpp"
-#include "studies/faults/fault_summary.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -200,8 +199,7 @@ void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::st
        text_role::note},
       {medium::html});
   for (const std::string& scenario : distinct(cells, &fault_cell::scenario)) {
-    std::vector<fault_cell> its = cells;
-    std::erase_if(its, [&](const fault_cell& c) { return c.scenario != scenario; });
+    const auto its = filtered(cells, [&](const fault_cell& c) { return c.scenario == scenario; });
     sheet_section& details = to.add_section(scenario, false, medium::text | medium::markdown);
     add_scenario_paragraphs(its, details);
     add_scenario_table(its, details);
@@ -282,11 +280,7 @@ std::string verdict_text(const fault_cell& cell) {
 output faults_output(const std::vector<recorded_run>& runs,
                      const std::vector<std::string>& skipped) {
   const auto cells = std::make_shared<const std::vector<fault_cell>>(fault_cells(runs));
-  const auto records = [cells] {
-    std::vector<record> all;
-    for (const fault_cell& c : *cells) all.push_back(cell_fields(c));
-    return all;
-  };
+  const auto records = [cells] { return transformed(*cells, cell_fields); };
   output result{
       .fill = [cells, skipped](sheet& to) { fill_faults(*cells, skipped, to); },
       .json =

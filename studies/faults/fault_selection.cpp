@@ -112,9 +112,8 @@ class fault_selector {
 
   fault_selection select() {
     const std::vector<fault_target> all = fault_targets(wanted_);
-    std::vector<fault_target> targets = all;
-    std::erase_if(targets,
-                  [this](const fault_target& t) { return !t.matches(wanted_.topologies); });
+    const auto targets =
+        filtered(all, [this](const fault_target& t) { return t.matches(wanted_.topologies); });
     for (const workloads::scenario& s : workloads::fault_catalogue()) {
       if (is_wanted(s)) add_scenario(s, job_template(fmt::format("faults/{}", s.name)), targets);
     }

@@ -1,5 +1,4 @@
-#include "studies/faults/fault_summary.hpp"
-
+// The parts of the fault report that give its answer.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include "harness/base/strings.hpp"
 #include "harness/output/run/hold_timeline.hpp"
 #include "harness/output/verdict_view.hpp"
+#include "studies/faults/fault_matrix.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -1,8 +1,8 @@
 lockmark_library(lm_table OPTIMIZE Og
   SOURCES peak_search.cpp table_maker_peak.cpp warm_up.cpp
-    saved_table.cpp sweep_gaps.cpp table_lines.cpp table_maker.cpp table_record.cpp
+    saved_table.cpp table_lines.cpp table_maker.cpp table_record.cpp
     table_sweep.cpp targets_file.cpp comparison/changes.cpp comparison/comparison.cpp
-    comparison/largest_changes.cpp comparison/overview.cpp comparison/side_by_side.cpp
+    comparison/overview.cpp comparison/side_by_side.cpp
     comparison/sweep.cpp comparison/sweep_verdicts.cpp
     comparison/topologies.cpp rows/closing.cpp rows/columns.cpp rows/footnotes.cpp rows/language.cpp
     rows/findings.cpp rows/operations.cpp rows/pull_request.cpp rows/short_verdict.cpp

@@ -7,7 +7,6 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/job/redaction.hpp"
-#include "studies/table/sweep_gaps.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -21,7 +20,7 @@ constexpr std::array<std::string_view, 4> layout_names{"overview", "topologies",
 struct saved_row {
   std::string name, lock, client_file, implementation, safety_class, scenario, target, sweep_value,
       failure;
-  std::vector<std::string> runs, trials;
+  std::vector<std::string> runs{}, trials{};
   LOCKMARK_FIELDS(name, lock, client_file, implementation, safety_class, scenario, target,
                   sweep_value, failure, runs, trials)
 };
@@ -38,8 +37,8 @@ struct saved_table {
   bool fastest_first = false, full = false;
   std::string sweep_key;
   std::vector<std::string> sweep_values;
-  std::vector<saved_scenario> scenarios;
-  std::vector<saved_row> rows;
+  std::vector<saved_scenario> scenarios{};
+  std::vector<saved_row> rows{};
   LOCKMARK_FIELDS(layout, repeats, fastest_first, full, sweep_key, sweep_values, scenarios, rows)
 };
 
@@ -145,24 +144,13 @@ nlohmann::ordered_json table_details(const table_record& table) {
                     table.fastest_first,
                     table.full,
                     table.sweep_key,
-                    table.sweep_values,
-                    {},
-                    {}};
+                    table.sweep_values};
   for (const auto& [title, job] : table.scenarios)
     saved.scenarios.push_back({title, config::print_job(config::redacted(job))});
   for (const recorded_row& r : table.rows) {
     if (!r.has_result()) continue;
-    saved.rows.push_back({r.lock_name,
-                          r.lock,
-                          r.client_file,
-                          r.implementation,
-                          r.safety_class,
-                          r.scenario,
-                          r.target,
-                          r.sweep_value,
-                          r.failure,
-                          {},
-                          {}});
+    saved.rows.push_back({r.lock_name, r.lock, r.client_file, r.implementation, r.safety_class,
+                          r.scenario, r.target, r.sweep_value, r.failure});
     for (const auto& [repetition, run] : r.runs) saved.rows.back().runs.push_back(run.run);
     for (const auto& [clients, run] : r.trials) saved.rows.back().trials.push_back(run.run);
   }

@@ -4,7 +4,7 @@
 
 #include "harness/output/sheet/sheet.hpp"
 #include "harness/output/testing/sample_rows.hpp"
-#include "studies/table/sweep_gaps.hpp"
+#include "studies/table/table_record.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -381,14 +381,12 @@ std::vector<std::string> defaults_of(const table_options& g, const table_line& l
 config::job job_of(const table_options& g, const table_line& l, std::string_view form, double per_s,
                    std::uint64_t repetition, const std::vector<std::string>& more_defaults) {
   job_changes changes{.repetition = repetition};
-  const auto add = [&changes](const std::vector<std::string>& more) {
-    changes.defaults.insert(changes.defaults.end(), more.begin(), more.end());
-  };
-  add({fmt::format("lock={}", l.lock->name)});
-  if (l.client != nullptr) add(l.client->options);
-  if (!l.option.empty()) add({"options." + l.option});
-  add(defaults_of(g, l, form, per_s));
-  add(more_defaults);
+  std::vector<std::string>& defaults = changes.defaults;
+  defaults.push_back(fmt::format("lock={}", l.lock->name));
+  if (l.client != nullptr) defaults.append_range(l.client->options);
+  if (!l.option.empty()) defaults.push_back("options." + l.option);
+  defaults.append_range(defaults_of(g, l, form, per_s));
+  defaults.append_range(more_defaults);
   if (l.point != nullptr) changes.overrides = l.point->settings;
   if (!l.write.empty()) changes.overrides.push_back("resource.write=" + l.write);
   config::job job = g.job(l.scenario).resolve(g, changes);

@@ -18,7 +18,6 @@
 #include "studies/table/peak_search.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/saved_table.hpp"
-#include "studies/table/sweep_gaps.hpp"
 #include "studies/table/warm_up.hpp"
 #include "workloads/fault_catalogue.hpp"
 

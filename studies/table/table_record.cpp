@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_comparison.hpp"
@@ -23,6 +24,8 @@ namespace {
 // The order of the published articles, with etcd beside ZooKeeper. External clients come last.
 constexpr std::array<std::string_view, 5> in_the_article{"mysql", "zookeeper", "etcd", "redis",
                                                          "exec"};
+
+using verdicts::kind;
 
 // Leaves out the key that a sweep varies.
 std::vector<message> workload_clauses(const config::job& job, const std::string& swept) {
@@ -93,6 +96,54 @@ void add_trials(const recorded_row& of, report::row& to) {
     to.mark_low_peak(*why);
 }
 
+void note_missing_runs(recorded_row& row, std::uint64_t planned) {
+  if (row.runs.empty() || row.runs.size() >= planned || !row.failure.empty()) return;
+  const message why = msg<"sweep_runs_missing">(row.runs.size(), planned);
+  row.runs.rbegin()->second.obligations.leave_open(kind::completed, why, "interrupted");
+}
+
+bool has_limits(const recorded_row& row) {
+  return !row.runs.empty() &&
+         !row.runs.begin()->second.obligations.only({kind::limit}).all().empty();
+}
+
+// A single run passes despite host noise if it meets its limits. A table shows a row without a
+// valid run as INVALID, so its verdict must agree.
+void note_invalid_timings(recorded_row& row) {
+  const auto is_valid = [](const auto& entry) { return entry.second.valid; };
+  if (std::ranges::any_of(row.runs, is_valid)) return;
+  for (auto& [repetition, run] : row.runs) {
+    if (!run.only_noise || run.reasons.empty()) continue;
+    run.obligations.refute(kind::valid_timings, run.reasons.front());
+  }
+}
+
+// The row of a value that was not run. `sibling` is another row of the same lock.
+recorded_row row_not_run(const table_record& table, const recorded_row& sibling,
+                         const std::string& value) {
+  const report::row known = table.merged(sibling);
+  report::row absent;
+  absent.implementation = known.implementation;
+  absent.topology = known.topology;
+  absent.reasons = {msg<"sweep_not_run">()};
+  absent.obligations.leave_open(kind::completed, absent.reasons.front(), "interrupted");
+
+  recorded_row row = sibling;
+  row.sweep_value = value;
+  row.failure.clear();
+  row.runs = {{0, absent}};
+  row.cases = {report::unmeasured(row.scenario,
+                                  report::name_with_options(known) + " on " + known.topology, "")};
+  return row;
+}
+
+bool has_row(const table_record& table, const recorded_row& sibling, const std::string& value) {
+  return std::ranges::any_of(table.rows, [&](const recorded_row& row) {
+    return row.lock_name == sibling.lock_name && row.target == sibling.target &&
+           row.sweep_value == value;
+  });
+}
+
 }  // namespace
 
 std::string recorded_row::name() const {
@@ -120,9 +171,7 @@ bool recorded_row::has_result() const {
 }
 
 report::row table_record::merged(const recorded_row& of) const {
-  std::vector<report::row> runs;
-  runs.reserve(of.runs.size());
-  for (const auto& [repetition, run] : of.runs) runs.push_back(run);
+  std::vector<report::row> runs(std::from_range, std::views::values(of.runs));
   // A trial counts as a run only if the lock failed in it.
   for (const auto& [clients, trial] : of.trials) {
     if (trial.failed()) runs.push_back(trial);
@@ -217,6 +266,29 @@ report::output table_record::output(language in, bool wide) const {
     if (!row.sweep_value.empty()) c.name += fmt::format(" at {}={}", sweep_key, row.sweep_value);
   }
   return result;
+}
+
+table_record with_sweep_gaps(table_record table) {
+  if (table.sweep_key.empty()) {
+    for (recorded_row& row : table.rows) {
+      if (has_limits(row)) note_invalid_timings(row);
+    }
+    return table;
+  }
+  std::erase_if(table.rows,
+                [](const recorded_row& row) { return row.runs.empty() && row.failure.empty(); });
+  for (recorded_row& row : table.rows) {
+    note_missing_runs(row, table.repeats);
+    note_invalid_timings(row);
+  }
+  const std::size_t rows_with_results = table.rows.size();
+  for (std::size_t i = 0; i < rows_with_results; ++i) {
+    for (const std::string& value : table.sweep_values) {
+      if (has_row(table, table.rows[i], value)) continue;
+      table.rows.push_back(row_not_run(table, table.rows[i], value));
+    }
+  }
+  return table;
 }
 
 }  // namespace lockmark::cli

@@ -15,7 +15,7 @@ add_custom_command(
 
 lockmark_library(lm_report_html OPTIMIZE Og
   SOURCES bar_charts.cpp chart_sheet.cpp course.cpp course_charts.cpp curve.cpp
-    live_page.cpp look.cpp overview_data.cpp page.cpp run_data.cpp subject.cpp
+    live_page.cpp overview_data.cpp page.cpp run_data.cpp subject.cpp
     wait_picture.cpp
   USES lm_report lm_stats fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_generated(lm_report_html assets ${lm_report_assets})

@@ -1,4 +1,7 @@
+#include <cmath>
 #include <utility>
+
+#include <fmt/core.h>
 
 #include "harness/output/html/charts.hpp"
 
@@ -31,6 +34,14 @@ std::string safe_json(const json& value) {
 
 json numbers_row(std::string name, std::vector<std::string> cells) {
   return {{"name", std::move(name)}, {"cells", std::move(cells)}};
+}
+
+json rounded(double value) {
+  if (!std::isfinite(value) || value == 0) return 0;
+  const double unit = std::pow(10.0, std::floor(std::log10(std::abs(value))) - 3);
+  if (unit >= 1) return static_cast<std::int64_t>(std::llround(value / unit) * std::llround(unit));
+  // Through text, because value / unit * unit has rounding errors.
+  return std::stod(fmt::format("{:.4g}", value));
 }
 
 }  // namespace lockmark::report::html

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "harness/output/html/course.hpp"
-#include "harness/output/html/look.hpp"
 #include "harness/output/html/subject.hpp"
+#include "harness/output/text/formats.hpp"
 
 namespace lockmark::report::html {
 
@@ -57,5 +57,8 @@ struct bar {
 };
 // Data for a list of bars, on an axis with this caption.
 json bars_json(const std::vector<bar>& bars, const std::string& axis, bool logarithmic = false);
+
+// For chart data: four significant digits are more than a screen shows.
+json rounded(double value);
 
 }  // namespace lockmark::report::html

@@ -18,7 +18,7 @@
 #include "harness/analysis/stored/run_record.hpp"
 #include "harness/base/stats/censored.hpp"
 #include "harness/base/stats/histogram.hpp"
-#include "harness/output/html/look.hpp"
+#include "harness/output/text/formats.hpp"
 
 namespace lockmark::report::html {
 
@@ -53,6 +53,9 @@ struct stretch {
   double p99_ns = 0;
   std::uint64_t committed = 0;
 
+  double per_second(std::uint64_t count) const {
+    return length_s > 0 ? static_cast<double>(count) / length_s : 0;
+  }
   std::uint64_t granted() const { return ended[0]; }
   std::uint64_t not_granted() const { return attempts > ended[0] ? attempts - ended[0] : 0; }
 };

@@ -44,14 +44,10 @@ json heat_column(const moment& m) {
   return column;
 }
 
-double rate(std::uint64_t n, const stretch& s) {
-  return s.length_s > 0 ? static_cast<double>(n) / s.length_s : 0;
-}
-
 template <class Count>
 json rates(const subject& s, const std::string& name, Count count) {
   json values = json::array();
-  for (const stretch& t : s.stretches) values.push_back(rounded(rate(count(t), t)));
+  for (const stretch& t : s.stretches) values.push_back(rounded(t.per_second(count(t))));
   return {{"name", name}, {"values", std::move(values)}};
 }
 
@@ -61,9 +57,7 @@ json rate_series(const subject& s, const stored::number& offered) {
   if (varies) {
     all.push_back(rates(s, "offered", [](const stretch& t) { return t.scheduled; }));
   } else if (offered) {
-    json values = json::array();
-    for (std::size_t i = 0; i < s.stretches.size(); ++i) values.push_back(*offered);
-    all.push_back({{"name", "offered"}, {"values", std::move(values)}});
+    all.push_back({{"name", "offered"}, {"values", std::vector(s.stretches.size(), *offered)}});
   }
   const auto some = [&](auto count) {
     return std::any_of(s.stretches.begin(), s.stretches.end(),

@@ -22,10 +22,6 @@ struct live_series {
   double (*value_of)(const stretch&);
 };
 
-double per_second(std::uint64_t count, const stretch& s) {
-  return s.length_s > 0 ? static_cast<double>(count) / s.length_s : 0;
-}
-
 // A series that is 0 throughout is left out, unless it is the first.
 json live_chart(const char* id, bool is_latency, std::initializer_list<live_series> all,
                 const std::vector<stretch>& stretches, chart_sheet& sheet) {
@@ -65,11 +61,11 @@ json timeline_data(const std::vector<stretch>& timeline, chart_sheet& sheet) {
   json data;
   data["rates"] =
       live_chart("live-rates", false,
-                 {{"granted", [](const stretch& s) { return per_second(s.granted(), s); }},
-                  {"committed", [](const stretch& s) { return per_second(s.committed, s); }},
-                  {"offered", [](const stretch& s) { return per_second(s.scheduled, s); }},
-                  {"not granted", [](const stretch& s) { return per_second(s.not_granted(), s); }},
-                  {"dropped", [](const stretch& s) { return per_second(s.dropped, s); }}},
+                 {{"granted", [](const stretch& s) { return s.per_second(s.granted()); }},
+                  {"committed", [](const stretch& s) { return s.per_second(s.committed); }},
+                  {"offered", [](const stretch& s) { return s.per_second(s.scheduled); }},
+                  {"not granted", [](const stretch& s) { return s.per_second(s.not_granted()); }},
+                  {"dropped", [](const stretch& s) { return s.per_second(s.dropped); }}},
                  shown, sheet);
   data["latency"] = live_chart("live-latency", true,
                                {{"p50", [](const stretch& s) { return s.p50_ns; }},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "harness/output/html/page_data.hpp"
 #include "harness/output/sheet/shell.hpp"
 #include "harness/output/verdict_view.hpp"
@@ -13,18 +14,11 @@ using group = std::vector<const subject*>;
 
 // One group per scenario, in the order in which the scenarios appear.
 std::vector<group> by_scenario(const std::vector<subject>& subjects) {
-  std::vector<group> groups;
-  for (const subject& s : subjects) {
-    const auto same = std::ranges::find_if(groups, [&](const group& g) {
-      return g.front()->in_table.scenario == s.in_table.scenario;
-    });
-    if (same == groups.end()) {
-      groups.push_back({&s});
-    } else {
-      same->push_back(&s);
-    }
-  }
-  return groups;
+  const group all = transformed(subjects, [](const subject& s) { return &s; });
+  const auto scenario = [](const subject* s) { return s->in_table.scenario; };
+  return transformed(distinct(all, scenario), [&](const std::string& name) {
+    return filtered(all, [&](const subject* s) { return scenario(s) == name; });
+  });
 }
 
 // The text beside a bar: the lines of the label, and how to read the bar.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "harness/output/html/page_data.hpp"
 #include "harness/output/html/template.hpp"
 #include "harness/output/run/hold_timeline.hpp"
@@ -26,9 +27,7 @@ constexpr std::size_t most_in_full = 40;
 std::vector<subject> read_all(const std::vector<fs::path>& runs) {
   const std::size_t each =
       std::clamp(stretches_in_all / runs.size(), fewest_stretches, most_stretches);
-  std::vector<subject> subjects;
-  for (const fs::path& path : runs) subjects.push_back(read_subject(path, each));
-  return subjects;
+  return transformed(runs, [each](const fs::path& path) { return read_subject(path, each); });
 }
 
 // In the table's order. Rows carry a number as name here, since folders may have equal names.
@@ -46,9 +45,7 @@ void rank(std::vector<subject>& subjects) {
 }
 
 std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
-  std::vector<provenance> origins;
-  origins.reserve(subjects.size());
-  for (const subject& s : subjects) origins.push_back(s.in_table.origin);
+  const auto origins = transformed(subjects, [](const subject& s) { return s.in_table.origin; });
   std::vector<std::string> lines = provenance_lines(combined(origins));
   lines.push_back(
       fmt::format("Written by lockmark {}. This file includes Chart.js {} (MIT license, © Chart.js "

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "harness/output/html/course.hpp"
-#include "harness/output/html/look.hpp"
 #include "harness/output/rows/row.hpp"
+#include "harness/output/text/formats.hpp"
 
 namespace lockmark::report::html {
 

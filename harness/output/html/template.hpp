@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "harness/base/templates/fill.hpp"
-#include "harness/output/html/look.hpp"
+#include "harness/output/text/formats.hpp"
 
 namespace lockmark::report::html {
 

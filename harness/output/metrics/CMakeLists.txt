@@ -2,8 +2,7 @@ find_package(prometheus-cpp REQUIRED)
 find_package(CURL REQUIRED)
 
 lockmark_library(lm_metrics OPTIMIZE Og
-  SOURCES address.cpp published.cpp exporter.cpp families.cpp push_instance.cpp pusher.cpp
-    family_builder.cpp
+  SOURCES address.cpp published.cpp exporter.cpp families.cpp family_builder.cpp pusher.cpp
     recent_percentiles.cpp results.cpp
   USES lm_run lm_report prometheus-cpp::pull CURL::libcurl)
 lockmark_test_library(lm_metrics_testing

@@ -343,8 +343,7 @@ families of_moment(const moment& m) {
   add_figures(p, m);
   add_headline(p, m);
   families all = p.take();
-  families build = of_build();
-  std::ranges::move(build, std::back_inserter(all));
+  all.append_range(of_build());
   return all;
 }
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 #include <utility>
 
 #include "harness/analysis/verdict/run_ledger.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/output/rows/cross_check.hpp"
 
 namespace lockmark::metrics {
@@ -65,10 +67,7 @@ void command_results::add_run(const std::string& row_name, std::uint64_t repetit
   row.sequence = sequence_;
   row.repeats[repetition] = run;
   row.lacks_runs = row.lacks_runs || !run.complete;
-  std::vector<report::row> repeats;
-  repeats.reserve(row.repeats.size());
-  for (const auto& [number, repeat] : row.repeats) repeats.push_back(repeat);
-  row.values = report::merged(std::move(repeats));
+  row.values = report::merged({std::from_range, std::views::values(row.repeats)});
   row.values.add_obligations(row.errors);
 }
 
@@ -121,15 +120,11 @@ void command_results::add_runs_to(family_builder& out) const {
 }
 
 void command_results::add_rows_to(family_builder& out) const {
-  std::vector<const entry*> shown;
-  shown.reserve(rows_.size());
-  for (const auto& [name, row] : rows_) shown.push_back(&row);
+  auto shown = transformed(rows_, [](const auto& row) { return &row.second; });
   std::ranges::sort(shown, std::greater{},
                     [](const entry* e) { return std::pair(e->values.failed(), e->sequence); });
   shown.resize(std::min(shown.size(), most_rows));
-  std::vector<report::row> checked;
-  checked.reserve(shown.size());
-  for (const entry* row : shown) checked.push_back(row->values);
+  std::vector<report::row> checked = transformed(shown, &entry::values);
   if (session_.command == "table") report::cross_check(checked);
   for (std::size_t i = 0; i < shown.size(); ++i) {
     const entry* const row = shown[i];

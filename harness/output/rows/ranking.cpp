@@ -144,16 +144,13 @@ double slowness(const row& r) {
 row merged(std::vector<row> repeats) {
   const std::size_t all = repeats.size();
   const std::vector<row> every_run = repeats;
-  std::vector<std::string> names;
-  names.reserve(all);
-  for (const row& r : repeats) names.push_back(r.run);
   if (std::ranges::any_of(repeats, &row::valid)) {
     std::erase_if(repeats, [](const row& r) { return !r.valid; });
   }
   std::ranges::stable_sort(repeats, std::greater{}, [](const row& r) { return slowness(r); });
   row one = stats::upper_median(repeats);
   if (all == 1) return one;
-  one.runs = std::move(names);
+  one.runs = transformed(every_run, &row::run);
   one.intervals.resize(one.values.size());
   for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
   one.bound = std::ranges::any_of(repeats, &row::bound);

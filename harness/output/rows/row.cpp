@@ -179,10 +179,6 @@ std::uint64_t row::samples() const {
   return claimed > 0 ? static_cast<std::uint64_t>(std::min(claimed, most)) : 0;
 }
 
-bool row::failed() const {
-  return stuck() || (*this)["violations"].value.value_or(0) > 0;
-}
-
 void row::mark_low_peak(const message& why) {
   reasons.push_back(why);
   if (!bound) affected = {.from_quantile = HUGE_VAL, .tps_gain = 1};

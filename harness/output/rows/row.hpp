@@ -4,6 +4,7 @@
 // and is never ranked.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -161,9 +162,10 @@ struct row {
   bool has_uncounted_max() const {
     return (*this)[headline("max")].censored && (*this)["success_rate"].value == 1;
   }
+  bool has_violations() const { return (*this)["violations"].value > 0; }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
-  bool failed() const;
+  bool failed() const { return stuck() || has_violations(); }
 
   verdicts::verdict verdict() const { return verdicts::conclude(obligations); }
   verdicts::lock_state lock_state() const { return verdicts::lock_state_of(obligations); }
@@ -174,6 +176,11 @@ struct row {
   // Records a run that is not in the medians. After an error, the row is no longer valid.
   void add_obligations(const verdicts::ledger& of_run);
 };
+
+// Whether some row has a value for the metric.
+inline bool has_metric(const std::vector<row>& rows, metric_name name) {
+  return std::ranges::any_of(rows, [name](const row& r) { return r[name].value.has_value(); });
+}
 
 // More than 1 % of its attempts failed.
 bool often_fails(const row& r);

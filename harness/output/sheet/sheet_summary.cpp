@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_table.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/sheet/parts.hpp"
@@ -164,10 +165,8 @@ class summary_fitter {
 
   void cut_rows(const placement& place, sheet_table& table) const {
     if (table.rows.size() <= place.most) return;
-    std::vector<bool> is_bad;
-    std::ranges::transform(table.rows, std::back_inserter(is_bad), has_bad_cell);
     table.row_ranks.resize(table.rows.size());
-    const kept_entries kept(is_bad, table.row_ranks, place.most);
+    const kept_entries kept(transformed(table.rows, has_bad_cell), table.row_ranks, place.most);
     kept.apply_to(table.rows);
     kept.apply_to(table.row_headings);
     const message count = msg<"short_rows">(kept.omitted().size());
@@ -177,14 +176,10 @@ class summary_fitter {
 
   void cut_items(const placement& place, std::size_t last_lines, sheet_list& list) const {
     if (list.items.empty()) return;
-    std::vector<bool> is_bad;
-    rank_list ranks;
-    for (const list_item& item : list.items) {
-      is_bad.push_back(is_bad_item(item));
-      ranks.push_back(item.rank);
-    }
     const sheet_text first = list.items.front().content;
-    const kept_entries kept(is_bad, ranks, std::max<std::size_t>(place.most, 1));
+    const kept_entries kept(transformed(list.items, is_bad_item),
+                            transformed(list.items, &list_item::rank),
+                            std::max<std::size_t>(place.most, 1));
     kept.apply_to(list.items);
     if (std::string& label = list.items.front().content.label; label.empty()) label = first.label;
     const std::size_t omitted = kept.omitted().size();

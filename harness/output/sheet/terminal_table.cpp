@@ -83,9 +83,8 @@ class aligned_table {
 
   // The header, and the rows from `first` up to `end`.
   std::string text(std::size_t first, std::size_t end, const style& look) const {
-    std::vector<sheet_cell> heads;
-    heads.reserve(table_.columns.size());
-    for (const sheet_column& c : table_.columns) heads.push_back({c.name});
+    const auto heads =
+        transformed(table_.columns, [](const sheet_column& c) { return sheet_cell{c.name}; });
     std::string lines = group_line() + row_lines(heads, look);
     for (std::size_t r = first; r < end; ++r) lines += row_lines(table_.rows[r], look);
     return lines;

@@ -124,13 +124,10 @@ std::string timeline_text(const sheet_timeline& timeline, std::size_t width, con
     text += lane.name + std::string(margin - display_width(lane.name), ' ');
     text += painted_symbols(lane_symbols(all, lane, columns), look) + '\n';
   }
-  std::vector<std::string> meanings;
-  meanings.reserve(all.kinds.size());
-  for (const span_kind kind : all.kinds) {
-    meanings.push_back(
-        fmt::format("{} {}", style_of_span(kind).symbol, style_of_span(kind).meaning));
-  }
-  const std::string legend = "(" + joined(meanings) + ")";
+  const auto meaning = [](span_kind kind) {
+    return fmt::format("{} {}", style_of_span(kind).symbol, style_of_span(kind).meaning);
+  };
+  const std::string legend = "(" + joined(all.kinds, meaning) + ")";
   const std::string end = all.label(all.last_ns);
   const std::size_t room = columns - std::min(columns, end.size() + 1);
   return text + fmt::format("{:{}}0{:^{}}{}\n", "", margin, legend.size() + 2 <= room ? legend : "",

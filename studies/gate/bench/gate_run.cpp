@@ -112,10 +112,8 @@ local::launch launch_of(const gate_run_request& e, const private_job& job,
                         const std::filesystem::path& log) {
   local::launch what;
   what.argv = {e.side.program, "run", job.job(), "--out", e.runs.string(), "--quiet"};
-  for (const std::string& assignment : job.set()) {
-    what.argv.push_back("--set");
-    what.argv.push_back(assignment);
-  }
+  for (const std::string& assignment : job.set())
+    what.argv.insert(what.argv.end(), {"--set", assignment});
   what.argv.insert(what.argv.end(), e.arguments.begin(), e.arguments.end());
   what.working_directory = std::filesystem::current_path();
   what.log = log;

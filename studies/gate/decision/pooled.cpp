@@ -4,6 +4,7 @@
 #include <cmath>
 #include <functional>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/stats/median.hpp"
 #include "harness/base/stats/random.hpp"
 
@@ -133,10 +134,7 @@ double pooled_value(const metric& m, std::size_t index, std::span<const round_bl
 
 std::vector<double> pooled_by_round(const metric& m, std::size_t index,
                                     const std::vector<round_blocks>& side) {
-  std::vector<double> all;
-  all.reserve(side.size());
-  for (const round_blocks& r : side) all.push_back(pooled_value(m, index, {&r, 1}));
-  return all;
+  return transformed(side, [&](const round_blocks& r) { return pooled_value(m, index, {&r, 1}); });
 }
 
 assessment assess_pooled(const metric& m, std::size_t index, const samples& all) {

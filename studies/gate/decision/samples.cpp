@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/stats/median.hpp"
 
 namespace lockmark::gate {
@@ -48,15 +49,9 @@ std::vector<double> values_of(const std::vector<round_blocks>& side, std::size_t
 }
 
 std::vector<double> round_medians(const std::vector<round_blocks>& side, std::size_t index) {
-  std::vector<double> all;
-  all.reserve(side.size());
-  for (const round_blocks& r : side) {
-    std::vector<double> values;
-    values.reserve(r.size());
-    for (const block& b : r) values.push_back(b.values[index]);
-    all.push_back(stats::median(std::move(values)));
-  }
-  return all;
+  return transformed(side, [index](const round_blocks& r) {
+    return stats::median(transformed(r, [index](const block& b) { return b.values[index]; }));
+  });
 }
 
 difference difference_of(const metric& m, std::size_t index, const block& baseline,

@@ -38,13 +38,9 @@ const char* worse_word(const metric& m) {
 
 // The logarithm of each round's control, if it has one.
 std::vector<std::optional<double>> controls_of(const std::vector<round_blocks>& side) {
-  std::vector<std::optional<double>> all;
-  all.reserve(side.size());
-  for (const round_blocks& r : side) {
-    const std::optional<double>& speed = r.front().control;
-    all.push_back(speed ? std::optional(std::log(*speed)) : std::nullopt);
-  }
-  return all;
+  return transformed(side, [](const round_blocks& r) {
+    return r.front().control.transform([](double speed) { return std::log(speed); });
+  });
 }
 
 // How much faster the control was on the candidate's side, times `sign`.

@@ -67,24 +67,6 @@ bool is_among_early_failures(const report::figure& f, const report::reading& r,
   return run.has_bounded_percentiles ? r.refused : f.q > 0 && failed_early(r, run);
 }
 
-optional_number read(std::string_view metric, const report::recorded_run& whole,
-                     std::string_view who) {
-  const report::recorded_run run = scoped(metric, whole);
-  const report::figure& f = figure_of(metric);
-  const report::reading r = report::read_figure(f, run);
-  if (r.too_few) {
-    throw usage_error(
-        "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
-        "metric (--metrics)",
-        option_name_of(metric), stats::samples_needed(f.q), who, *r.too_few);
-  }
-  if (!r.value) return std::nullopt;
-  if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
-  if (is_among_early_failures(f, r, run)) return std::max(1.0, ranking_value(r, run));
-  const double least = least_of(f, run);
-  return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
-}
-
 // A count of zero in the first pair means that the metric does not apply. Later it is a value, such
 // as that of a client that kept its lock, and half an event stands in for it.
 optional_number zero_count(const metric& m, const report::recorded_run& run, double grants) {
@@ -233,9 +215,22 @@ bool nobody_waits(const config::job& job) {
   return alone && !job.renew && job.faults.empty() && job.operations.empty();
 }
 
-std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,
+std::optional<double> value_of(std::string_view metric, const report::recorded_run& whole,
                                std::string_view who) {
-  return read(metric, run, who);
+  const report::recorded_run run = scoped(metric, whole);
+  const report::figure& f = figure_of(metric);
+  const report::reading r = report::read_figure(f, run);
+  if (r.too_few) {
+    throw usage_error(
+        "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
+        "metric (--metrics)",
+        option_name_of(metric), stats::samples_needed(f.q), who, *r.too_few);
+  }
+  if (!r.value) return std::nullopt;
+  if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
+  if (is_among_early_failures(f, r, run)) return std::max(1.0, ranking_value(r, run));
+  const double least = least_of(f, run);
+  return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
 
 bool lacks_events_for(const metric& m, const report::recorded_run& run) {

@@ -45,7 +45,7 @@ bool nobody_waits(const config::job& job);
 // by a client in its own process. A censored time counts as its lower bound, and is
 // doubted by block_of. Throws usage_error for
 // a quantile of too few attempts; `who`: "the baseline".
-std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,
+std::optional<double> value_of(std::string_view metric, const report::recorded_run& whole,
                                std::string_view who);
 
 // Whether the metric times hand-offs, and the run had too few of them.

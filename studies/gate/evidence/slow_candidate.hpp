@@ -47,6 +47,4 @@ report::recorded_run with_bounded_percentiles(report::recorded_run run);
 // Whether the run had too few clients for its rate, and no other flaw apart from noise.
 bool only_lacked_clients(const report::recorded_run& run);
 
-// Whether the run comes from with_bounded_percentiles().
-
 }  // namespace lockmark::gate

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "harness/analysis/verdict/saved.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/output/data/record.hpp"
 #include "harness/output/text/text.hpp"
 #include "harness/output/verdict_view.hpp"
@@ -92,9 +93,8 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
 }
 
 std::string outcome_csv(const outcome& o, const verdicts::verdict& v) {
-  std::vector<report::record> records;
-  records.reserve(o.found.metrics.size());
-  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, v, f));
+  auto records =
+      transformed(o.found.metrics, [&](const finding& f) { return metric_record(o, v, f); });
   if (records.empty()) records.push_back(metric_record(o, v, {}));
   return report::csv_document(records.front(), records, v);
 }

@@ -60,14 +60,14 @@ std::string paired_change_text(const history_record& r, const std::string& metri
 }
 
 report::sheet_table metrics_table(sessions shown) {
-  report::sheet_table table{fmt::format("{}: last {} session{}", subject_of(shown.back()),
-                                        shown.size(), shown.size() == 1 ? "" : "s"),
-                            {{"", "metric", false},
-                             {"", "first"},
-                             {"", "last"},
-                             {"", "change"},
-                             {"", "trend", false},
-                             {"", "last paired change"}}};
+  report::sheet_table table{
+      fmt::format("{}: last {}", subject_of(shown.back()), counted(shown.size(), "session")),
+      {{"", "metric", false},
+       {"", "first"},
+       {"", "last"},
+       {"", "change"},
+       {"", "trend", false},
+       {"", "last paired change"}}};
   for (const metric& m : known_metrics(true)) {
     const std::vector<double> values = values_in(shown, m.name);
     if (values.empty()) continue;

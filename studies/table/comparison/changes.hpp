@@ -1,13 +1,14 @@
-// Matches the rows of two tables, and decides which differences between them are real.
+// Matches the rows of two tables, decides which differences are real, and lists the largest ones.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "harness/output/rows/row.hpp"
-#include "harness/output/text/style.hpp"
+#include "harness/output/sheet/sheet.hpp"
 
 namespace lockmark::report {
 
@@ -47,5 +48,19 @@ metric_change change_of(const row_pair& rows, const figure& f);
 std::string_view change_name(change_kind kind);
 
 tone tone_of(const metric_change& change);
+
+struct labeled_change {
+  std::string label;  // the lock and the scenario
+  row_pair rows;
+  const figure* metric;
+  metric_change change;
+};
+
+// "-12 % worse", "2.5x better", or "+3.1 % ?" if the change may be chance.
+sheet_cell change_cell(const metric_change& change, language in);
+
+// Lists what is worse, then what is better, then what may be chance, each with the largest change
+// first. REQUIRES: matched rows.
+sheet_section largest_changes(std::vector<labeled_change> all, language in);
 
 }  // namespace lockmark::report

@@ -102,11 +102,8 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
   if (std::string text = closing_text(c.rows, to.in); !text.empty() && to.names_winners) {
     to.conclusion.push_back(std::move(text));
   }
-  row_refs undeclared;
-  for (const row& r : c.rows) {
-    if (!r.declares_safety()) undeclared.push_back(&r);
-  }
-  found.add_list(undeclared, msg<"closing_undeclared">, to);
+  found.add_list(rows_where(c.rows, std::not_fn(&row::declares_safety)), msg<"closing_undeclared">,
+                 to);
 }
 
 bool has_lower_bounds(const sheet_chart& chart) {

@@ -14,7 +14,6 @@
 #include "harness/output/verdict_view.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
-#include "studies/table/comparison/largest_changes.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/findings.hpp"
 #include "studies/table/rows/short_verdict.hpp"
@@ -119,9 +118,8 @@ class two_tables {
     sheet_section tables;
     const auto scenario_of = [this](const row_pair& p) { return scenario_text(p.either(), in_); };
     for (const std::string& scenario : distinct(pairs_, scenario_of)) {
-      std::vector<row_pair> its = pairs_;
-      std::erase_if(
-          its, [&](const row_pair& p) { return !p.is_matched() || scenario_of(p) != scenario; });
+      const auto its = filtered(
+          pairs_, [&](const row_pair& p) { return p.is_matched() && scenario_of(p) == scenario; });
       if (!its.empty()) tables.add_table(changes_table(scenario, its));
     }
     if (!tables.blocks.empty())
@@ -181,9 +179,7 @@ class two_tables {
 
   verdicts::ledger obligations() const {
     verdicts::ledger all;
-    for (const row_pair& p : pairs_) {
-      all.add(ledger_of(p), label_of(p) + ", " + scenario_text(p.either(), in_));
-    }
+    for (const row_pair& p : pairs_) all.add(ledger_of(p), full_label(p));
     if (std::ranges::none_of(pairs_, &row_pair::is_matched)) {
       all.leave_open(verdicts::kind::no_regression, msg<"sides_no_match">());
     }
@@ -233,6 +229,10 @@ class two_tables {
   std::string label_of(const row_pair& p) const {
     const bool differs = p.is_matched() && p.a->topology != p.b->topology;
     return lock_of(p) + (names_topology_ || differs ? " (" + topology_of(p) + ")" : "");
+  }
+
+  std::string full_label(const row_pair& p) const {
+    return label_of(p) + ", " + scenario_text(p.either(), in_);
   }
 
   static record identity_fields(const row_pair& p) {
@@ -316,9 +316,8 @@ class two_tables {
         {{"", translated("lock", in_), false}, {"", translated("scenario", in_), false}},
         2};
     table.range_note = translated("Parentheses show the range of the runs.", in_);
-    std::vector<row_pair> its = pairs_;
-    std::erase_if(its,
-                  [&](const row_pair& p) { return p.is_matched() || p.*side.member == nullptr; });
+    const auto its = filtered(
+        pairs_, [&](const row_pair& p) { return !p.is_matched() && p.*side.member != nullptr; });
     if (its.empty()) return;
     for (const row_pair& p : its) {
       table.rows.push_back({sheet_cell{label_of(p)}, sheet_cell{scenario_text(p.either(), in_)}});
@@ -365,10 +364,9 @@ class two_tables {
   void add_summary(sheet& to) const {
     std::vector<labeled_change> changes;
     for (const row_pair& p : pairs_) {
-      const std::string label = label_of(p) + ", " + scenario_text(p.either(), in_);
       for (const figure& f : compared_metrics()) {
         if (p.is_matched() && is_informative(f, {p}))
-          changes.push_back({label, p, &f, change_of(p, f)});
+          changes.push_back({full_label(p), p, &f, change_of(p, f)});
       }
     }
     const medium shown = medium::summary | medium::html;
@@ -397,13 +395,11 @@ class two_tables {
 
   std::vector<std::string> conclusion() const {
     std::vector<std::string> sentences = differences(in_);
-    const auto label = [this](const row_pair& p) {
-      return label_of(p) + ", " + scenario_text(p.either(), in_);
-    };
     for (const table_side& side : sides_) {
       std::vector<std::string> failed;
       for (const row_pair& p : pairs_) {
-        if (p.*side.member != nullptr && (p.*side.member)->failed()) failed.push_back(label(p));
+        if (p.*side.member != nullptr && (p.*side.member)->failed())
+          failed.push_back(full_label(p));
       }
       if (failed.empty()) continue;
       sentences.push_back(
@@ -414,7 +410,7 @@ class two_tables {
       std::vector<std::string> changed;
       for (const row_pair& p : pairs_) {
         const std::string metrics = changed_metrics(p, kind, in_);
-        if (!metrics.empty()) changed.push_back(fmt::format("{} ({})", label(p), metrics));
+        if (!metrics.empty()) changed.push_back(fmt::format("{} ({})", full_label(p), metrics));
       }
       if (changed.empty()) continue;
       has_changes = true;

@@ -16,10 +16,12 @@ namespace {
 class sweep_layout {
  public:
   sweep_layout(const comparison& c, layout_parts& to)
-      : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to) {
-    for (const row& r : c.rows) rows_.push_back(&r);
-    tail_ = latency_metric(rows_, "p99");
-  }
+      : sweep_(c),
+        to_(to),
+        locks_(rows_by_lock(c.rows)),
+        found_(c.rows, to),
+        rows_(refs_to(c.rows)),
+        tail_(latency_metric(rows_, "p99")) {}
 
   void add() {
     to_.title = text_of(msg<"table_sweep_title">(sweep_.sweep_key), to_.in);
@@ -49,15 +51,13 @@ class sweep_layout {
     add("tps", "TPS");
     add(latency_metric(rows_, "p50"), "p50 latency", false);
     add(tail_, "p99 latency");
-    if (std::ranges::none_of(sweep_.rows,
-                             [this](const row& r) { return r[tail_].value.has_value(); }))
+    if (!has_metric(sweep_.rows, tail_))
       to_.tables.blocks.back().place.in = medium::text | medium::html;
     const auto has_failed_attempts = [](const row& r) {
       return r["success_rate"].value.value_or(1) < 1;
     };
     add("success_rate", "success rate", std::ranges::any_of(sweep_.rows, has_failed_attempts));
-    const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
-    if (std::ranges::any_of(sweep_.rows, has_fault)) add("recovery", "recovery");
+    if (has_metric(sweep_.rows, "recovery")) add("recovery", "recovery");
     if (all_write(rows_)) {
       add("retries", "retries");
       add("lost_updates", "lost updates");

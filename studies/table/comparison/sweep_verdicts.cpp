@@ -42,21 +42,12 @@ judged_values values_of(const comparison& c, const row_refs& lock) {
   return all;
 }
 
-template <class Predicate>
-judged_values values_where(judged_values all, Predicate wanted) {
-  std::erase_if(all, std::not_fn(wanted));
-  return all;
-}
-
 // The values that share a text, such as the word of their verdict, in the order of the first.
 template <class Text>
 std::vector<std::pair<std::string, judged_values>> grouped_by(const judged_values& all, Text text) {
-  std::vector<std::pair<std::string, judged_values>> groups;
-  for (const std::string& shared : distinct(all, text)) {
-    groups.emplace_back(shared,
-                        values_where(all, [&](const auto& v) { return text(v) == shared; }));
-  }
-  return groups;
+  return transformed(distinct(all, text), [&](const std::string& shared) {
+    return std::pair(shared, filtered(all, [&](const auto& v) { return text(v) == shared; }));
+  });
 }
 
 auto grouped_by_word(const judged_values& all, language in) {
@@ -90,20 +81,20 @@ std::string meeting_clause(const judged_values& meeting, bool are_all, language 
                       : are_all           ? msg<"sweep_all_meet">
                                           : msg<"sweep_meet">;
   std::string text = text_of(clause(value_list(meeting, in)), in);
-  const judged_values reserved = values_where(meeting, &judged_value::has_reservations);
+  const judged_values reserved = filtered(meeting, &judged_value::has_reservations);
   if (reserved.empty()) return text;
   if (reserved.size() == meeting.size()) return text_of(msg<"sweep_reserved">(text), in);
   return text_of(msg<"sweep_some_reserved">(text, value_list(reserved, in)), in);
 }
 
 std::vector<std::string> requirement_clauses(const judged_values& all, language in) {
-  const judged_values meeting = values_where(all, &judged_value::passes);
-  const judged_values open = values_where(all, &judged_value::is_open);
+  const judged_values meeting = filtered(all, &judged_value::passes);
+  const judged_values open = filtered(all, &judged_value::is_open);
   std::vector<std::string> clauses{
       meeting.empty()
           ? text_of(open.empty() ? msg<"sweep_none_meets">() : msg<"sweep_none_known">(), in)
           : meeting_clause(meeting, meeting.size() == all.size(), in)};
-  for (const auto& [word, values] : grouped_by_word(values_where(all, &judged_value::fails), in)) {
+  for (const auto& [word, values] : grouped_by_word(filtered(all, &judged_value::fails), in)) {
     const auto clause = meeting.empty()      ? msg<"sweep_failed">
                         : values.size() == 1 ? msg<"sweep_does_not">
                                              : msg<"sweep_do_not">;
@@ -120,12 +111,9 @@ std::vector<std::string> requirement_clauses(const judged_values& all, language 
 std::vector<std::string> verdict_clauses(const judged_values& all, language in) {
   const auto groups = grouped_by_word(all, in);
   if (groups.size() == 1 && all.front().passes()) return {};
-  std::vector<std::string> clauses;
-  clauses.reserve(groups.size());
-  for (const auto& [word, values] : groups) {
-    clauses.push_back(text_of(msg<"sweep_word_at">(word, value_list(values, in)), in));
-  }
-  return clauses;
+  return transformed(groups, [in](const auto& group) {
+    return text_of(msg<"sweep_word_at">(group.first, value_list(group.second, in)), in);
+  });
 }
 
 // The reason for the verdict, followed by the results of the other limits.
@@ -177,12 +165,12 @@ void add_limit_verdicts(const comparison& c, layout_parts& to) {
     }
     const std::string name = translated(scenario, to.in);
     to.verdict_tables.add_table(verdict_table(name, translated("lock", to.in), rows, found, to.in));
-    const judged_values meeting = values_where(rows, &judged_value::passes);
+    const judged_values meeting = filtered(rows, &judged_value::passes);
     std::vector<std::string> clauses = requirement_clauses(rows, to.in);
     if (meeting.size() == rows.size() && rows.size() > 1) {
       clauses.front() = meeting_clause(meeting, false, to.in);
     } else if (meeting.empty()) {
-      const bool is_known = values_where(rows, &judged_value::is_open).empty();
+      const bool is_known = filtered(rows, &judged_value::is_open).empty();
       clauses.front() =
           text_of(is_known ? msg<"limits_none_meets">() : msg<"limits_none_known">(), to.in);
     }

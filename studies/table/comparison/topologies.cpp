@@ -22,7 +22,7 @@ void add_topologies(const comparison& c, layout_parts& to) {
                                 {"", t("safety"), false}},
                     .key_columns = 3};
   sheet_chart chart{t("TPS versus latency"), {"TPS", unit::rate}, {t("p99 latency"), unit::time}};
-  row_refs all;
+  const row_refs all = refs_to(c.rows);
   for (const row& r : c.rows) {
     const std::string name = name_with_options(r);
     const std::size_t slash = r.lock.find('/');
@@ -36,7 +36,6 @@ void add_topologies(const comparison& c, layout_parts& to) {
                           found.exclusion_cell({&r})});
     chart.series.push_back(found.series(r));
     add_throughput_point(&r, &r, r.headline("p99"), chart.series.back());
-    all.push_back(&r);
   }
   to.title = t("Locks by cluster mode");
   to.tables.add_table(std::move(table));

@@ -50,13 +50,9 @@ std::optional<bool> serves_the_worst(const row& r) {
   return *worst >= even_worst_client * *all;
 }
 
-bool is_violated(const row& r) {
-  return r["violations"].value.value_or(0) > 0;
-}
-
 // The sentence that a row is named in.
 std::optional<pattern<arg::text>> place_of(const row& r, bool ranks_differ, bool dies) {
-  if (is_violated(r)) return msg<"closing_violated">;
+  if (r.has_violations()) return msg<"closing_violated">;
   if (r.stuck()) return msg<"closing_stuck">;
   if (r.is_unmeasured()) return msg<"closing_unmeasured">;
   if (!r.valid) return msg<"closing_invalid">;
@@ -170,18 +166,14 @@ bool is_sound(const row& r) {
 }
 
 std::string closing_text(const std::vector<row>& rows, language in) {
-  std::vector<std::pair<std::string, std::vector<const row*>>> groups;
-  for (const std::string& scenario : distinct(rows, &row::scenario)) {
-    std::vector<const row*>& its = groups.emplace_back(scenario, std::vector<const row*>{}).second;
-    for (const row& r : rows) {
-      if (r.scenario == scenario) its.push_back(&r);
-    }
-  }
-  const auto is_empty = [](const auto& g) { return tells_nothing(g.second); };
-  if (!std::ranges::all_of(groups, is_empty)) std::erase_if(groups, is_empty);
+  std::vector<row_refs> groups = transformed(distinct(rows, &row::scenario), [&](const auto& name) {
+    return rows_where(rows, [&](const row* r) { return r->scenario == name; });
+  });
+  if (!std::ranges::all_of(groups, tells_nothing)) std::erase_if(groups, tells_nothing);
   const bool on_many = has_several_topologies(rows);
   std::vector<std::string> all;
-  for (const auto& [scenario, its] : groups) {
+  for (const row_refs& its : groups) {
+    const std::string& scenario = its.front()->scenario;
     std::vector<std::string> its_sentences = sentences_of(its, on_many, in);
     if (groups.size() > 1 && !its_sentences.empty()) {
       its_sentences.front() = text_of(

@@ -87,9 +87,7 @@ class metrics_layout {
       : rows_(rows),
         in_(in),
         wide_(wide),
-        all_write_(std::ranges::all_of(
-                       rows, [](const row& r) { return r.writes() || r.is_unmeasured(); }) &&
-                   std::ranges::any_of(rows, &row::writes)),
+        all_write_(all_write(refs_to(rows))),
         numbered_(in) {}
 
   sheet_section section() {
@@ -144,8 +142,7 @@ class metrics_layout {
     for (const figure& f : figures()) {
       if (f.column.head.empty() || f.of_verdict != of_verdict) continue;
       const figure& shown = all_write_ ? other_span(f) : f;
-      const auto is_known = [&shown](const row& r) { return r[shown.name].value.has_value(); };
-      if (f.column.if_known && std::ranges::none_of(rows_, is_known)) continue;
+      if (f.column.if_known && !has_metric(rows_, shown.name)) continue;
       // If only some rows write, each heading names its span.
       const bool writes =
           f.from == source::writes ? all_write_ : std::ranges::any_of(rows_, &row::writes);
@@ -236,9 +233,7 @@ class metrics_layout {
     for (const row& r : rows_) {
       if (has_refused_percentile(r)) all.push_back(text_of(grants_note(r, rows_), in_));
     }
-    if (std::ranges::any_of(rows_, [](const row& r) { return r["recovery"].value.has_value(); })) {
-      all.push_back(translated(legend_of_recovery, in_));
-    }
+    if (has_metric(rows_, "recovery")) all.push_back(translated(legend_of_recovery, in_));
     if (std::ranges::any_of(rows_, [](const row& r) { return !r.runs.empty(); })) {
       all.push_back(translated(has_ranks(rows_) ? legend_of_ranks : legend_of_medians, in_));
     }

@@ -4,9 +4,21 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/lists.hpp"
 #include "harness/output/rows/row.hpp"
 
 namespace lockmark::report {
+
+using row_refs = std::vector<const row*>;
+
+inline row_refs refs_to(const std::vector<row>& rows) {
+  return transformed(rows, [](const row& r) { return &r; });
+}
+
+// `wanted` takes a pointer to a row.
+row_refs rows_where(const std::vector<row>& rows, auto wanted) {
+  return filtered(refs_to(rows), wanted);
+}
 
 // REQUIRES: the name of a metric that has a column.
 std::string metric_heading(std::string_view metric, language in);

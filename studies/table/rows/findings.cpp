@@ -18,10 +18,6 @@
 namespace lockmark::report {
 namespace {
 
-bool has_violations(const row* r) {
-  return (*r)["violations"].value.value_or(0) > 0;
-}
-
 struct safety_class_text {
   std::string_view name;
   pattern<> meaning;
@@ -78,15 +74,6 @@ std::string class_meanings(const std::vector<row>& rows, language in) {
 
 bool mostly_refuses(const row* r) {
   return (*r)["p50"].refused;
-}
-
-template <class Predicate>
-row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
-  row_refs found;
-  for (const row& r : rows) {
-    if (wanted(&r)) found.push_back(&r);
-  }
-  return found;
 }
 
 std::string value_with_unit(const row& r, const figure& f, language in) {
@@ -148,11 +135,11 @@ verdicts::verdict joint_verdict(const row_refs& rows) {
 }
 
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
-  std::map<std::pair<std::string, std::string>, std::size_t> places;
+  std::map<std::pair<std::string, std::string>, std::size_t> indexes;
   std::vector<row_refs> groups;
   for (const row& r : rows) {
     const auto [place, is_new] =
-        places.emplace(std::pair(name_with_options(r), r.topology), groups.size());
+        indexes.emplace(std::pair(name_with_options(r), r.topology), groups.size());
     if (is_new) groups.emplace_back();
     groups[place->second].push_back(&r);
   }
@@ -280,8 +267,7 @@ sheet_cell findings::short_safety_cell(const row_refs& rows) const {
   sheet_cell cell = exclusion_cell(rows);
   if (std::ranges::all_of(rows, &row::is_unmeasured) || std::ranges::any_of(rows, &row::failed))
     return cell;
-  row_refs flawed = rows;
-  std::erase_if(flawed, [](const row* r) { return state_text(*r) == "yes"; });
+  const row_refs flawed = filtered(rows, [](const row* r) { return state_text(*r) != "yes"; });
   if (!flawed.empty()) {
     const row* const worst =
         std::ranges::min(flawed, {}, [](const row* r) { return r->verdict().is(); });
@@ -477,8 +463,8 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   if (sorted.empty() || rows.size() < 2 || !to.names_winners) return;
   const auto caveat = [this](const row* r) { return missing_guarantee(*r)->reason(); };
   const auto add = [&](const message& m) { to.conclusion.push_back(sentence_of(m, in_)); };
-  row_refs guaranteed = sorted;
-  std::erase_if(guaranteed, [this](const row* r) { return missing_guarantee(*r) != nullptr; });
+  const row_refs guaranteed =
+      filtered(sorted, [this](const row* r) { return missing_guarantee(*r) == nullptr; });
   if (guaranteed.empty()) {
     const row* const best = sorted.front();
     add(msg<"table_unguaranteed">(subject, best_text({best}, f), caveat(best)));
@@ -486,8 +472,8 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   }
   std::vector<std::string> winners;
   for (const std::string& its_class : distinct(guaranteed, &row::safety_class)) {
-    row_refs members = guaranteed;
-    std::erase_if(members, [&](const row* r) { return r->safety_class != its_class; });
+    const row_refs members =
+        filtered(guaranteed, [&](const row* r) { return r->safety_class == its_class; });
     winners.push_back(
         text_of(msg<"table_of_class">(best_text(members, f), translated(its_class, in_)), in_));
     to.classes.insert(its_class);
@@ -503,8 +489,7 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
 
 void findings::add_failures(const row_refs& rows, const std::string& setting,
                             layout_parts& to) const {
-  row_refs failing = rows;
-  std::erase_if(failing, [](const row* r) { return !r->valid || !often_fails(*r); });
+  row_refs failing = filtered(rows, [](const row* r) { return r->valid && often_fails(*r); });
   if (failing.empty() || rows.size() < 2 || !to.names_winners) return;
   std::ranges::stable_sort(failing, {}, [](const row* r) { return (*r)["success_rate"].value; });
   const row& worst = *failing.front();
@@ -528,23 +513,19 @@ void findings::add_class_limits(layout_parts& to) const {
       sentence_of(msg<"table_class_limits">(joined(limits, {}, semicolon(in_))), in_));
 }
 
-void findings::add_unguaranteed(layout_parts& to) const {
-  const auto with_caveat = [this](const missing_safety& caveat) {
-    return rows_where(
-        rows_, [&](const row* r) { return missing_guarantee(*r) == &caveat && !r->is_control; });
-  };
-  add_list(with_caveat(unpromised_safety), msg<"closing_no_safety">, to);
-  add_list(with_caveat(undeclared_safety), msg<"closing_undeclared">, to);
-}
-
 void findings::add_list(const row_refs& rows, pattern<arg::text> sentence, layout_parts& to) const {
   if (!rows.empty()) to.conclusion.push_back(sentence_of(sentence(names(rows)), in_));
 }
 
 void findings::add_safety(layout_parts& to) const {
+  const auto with_caveat = [this](const missing_safety& caveat) {
+    return rows_where(
+        rows_, [&](const row* r) { return missing_guarantee(*r) == &caveat && !r->is_control; });
+  };
   add_class_limits(to);
-  add_unguaranteed(to);
-  add_list(rows_where(rows_, std::mem_fn(&row::is_control)), msg<"closing_controls">, to);
+  add_list(with_caveat(unpromised_safety), msg<"closing_no_safety">, to);
+  add_list(with_caveat(undeclared_safety), msg<"closing_undeclared">, to);
+  add_list(rows_where(rows_, &row::is_control), msg<"closing_controls">, to);
   for (const row& r : rows_) {
     if (const auto why = why_control_lost_none(r, name(r)))
       to.conclusion.push_back(sentence_of(*why, in_));
@@ -557,9 +538,9 @@ void findings::add_safety(layout_parts& to) const {
 void findings::add_verdicts(layout_parts& to) const {
   add_safety(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
-  add_list(rows_where(rows_, has_violations), msg<"closing_violated">, to);
-  add_list(rows_where(rows_, std::mem_fn(&row::stuck)), msg<"closing_stuck">, to);
-  add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), msg<"closing_unmeasured">, to);
+  add_list(rows_where(rows_, &row::has_violations), msg<"closing_violated">, to);
+  add_list(rows_where(rows_, &row::stuck), msg<"closing_stuck">, to);
+  add_list(rows_where(rows_, &row::is_unmeasured), msg<"closing_unmeasured">, to);
   add_list(rows_where(rows_, [](const row* r) { return lacks_runs(*r); }),
            msg<"closing_lacks_runs">, to);
   add_list(rows_where(rows_,

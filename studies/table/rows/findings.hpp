@@ -10,11 +10,10 @@
 #include "harness/base/messages/pattern.hpp"
 #include "harness/output/rows/row.hpp"
 #include "harness/output/sheet/sheet.hpp"
+#include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/footnotes.hpp"
 
 namespace lockmark::report {
-
-using row_refs = std::vector<const row*>;
 
 struct layout_parts {
   language in = language::english;
@@ -97,7 +96,6 @@ class findings {
   std::string names(const row_refs& rows) const;
   // Why the lock has no safety guarantee; null if it has one.
   const missing_safety* missing_guarantee(const row& r) const;
-  void add_unguaranteed(layout_parts& to) const;
 
   sheet_cell safety_cell(const row_refs& rows, bool explains_class) const;
   void add_legend(sheet_section& to, medium shown) const;

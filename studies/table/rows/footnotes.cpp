@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_table.hpp"
 
 namespace lockmark::report {
@@ -32,9 +33,7 @@ std::string footnotes::mark(const std::vector<message>& messages) {
 }
 
 std::vector<std::string> footnotes::all() const {
-  std::vector<std::string> texts;
-  for (const message_range& note : notes_) texts.push_back(note.text(in_));
-  return texts;
+  return transformed(notes_, [this](const message_range& note) { return note.text(in_); });
 }
 
 std::vector<std::string> footnotes::numbered() const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 
+#include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/output.hpp"
 #include "harness/output/text/markdown.hpp"
@@ -13,12 +14,8 @@
 namespace lockmark::report {
 namespace {
 
-bool not_held(const row& r) {
-  return r["violations"].value.value_or(0) > 0;
-}
-
 std::string title(const std::vector<row>& rows, const verdicts::verdict& v) {
-  const auto failed = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), not_held));
+  const auto failed = std::ranges::count_if(rows, &row::has_violations);
   if (failed > 0) return fmt::format("{} of {} NOT HELD", failed, counted(rows.size(), "run"));
   const auto stuck = std::ranges::count_if(rows, &row::stuck);
   if (stuck > 0) return fmt::format("{} of {} STUCK", stuck, counted(rows.size(), "run"));
@@ -29,24 +26,21 @@ std::string title(const std::vector<row>& rows, const verdicts::verdict& v) {
 sheet_section row_counts(const std::vector<row>& rows) {
   sheet_section list;
   const auto tell = [&](const char* what, auto matches) {
-    const auto n = std::count_if(rows.begin(), rows.end(), matches);
+    const auto n = std::ranges::count_if(rows, matches);
     if (n == 0) return;
     list.add({.text = fmt::format("{} {}", n, what),
               .role = text_role::item,
               .emphasis = std::to_string(n)});
   };
   tell("not held: two clients held the same key at once, or an update was lost",
-       [](const row& r) { return not_held(r) && !r.only_stale_tokens; });
-  tell("not held: a fencing token did not increase",
-       [](const row& r) { return r.only_stale_tokens; });
-  tell("STUCK: a key could not be acquired although no client held it",
-       [](const row& r) { return r.stuck(); });
-  tell("with errors without a fault to explain them",
-       [](const row& r) { return r.unexpected_errors; });
+       [](const row& r) { return r.has_violations() && !r.only_stale_tokens; });
+  tell("not held: a fencing token did not increase", &row::only_stale_tokens);
+  tell("STUCK: a key could not be acquired although no client held it", &row::stuck);
+  tell("with errors without a fault to explain them", &row::unexpected_errors);
   tell("INVALID: do not use the results", [](const row& r) { return r.complete && !r.valid; });
   tell("incomplete: only partial results are available", [](const row& r) { return !r.complete; });
   tell("limited by the load generator: actual performance is at least as good as shown",
-       [](const row& r) { return r.bound; });
+       &row::bound);
   tell("valid",
        [](const row& r) { return r.valid && !r.bound && !r.stuck() && !r.unexpected_errors; });
   return list;
@@ -83,11 +77,10 @@ std::size_t most_that_fit(std::size_t most, const std::function<bool(std::size_t
 }  // namespace
 
 void add_comment(const std::vector<row>& rows, sheet& to) {
-  std::vector<row> to_look_at;  // the most serious first
   const auto odd = [](const row& r) {
     return r.verdict().exit_status() != 0 || r.unexpected_errors;
   };
-  std::ranges::copy_if(rows, std::back_inserter(to_look_at), odd);
+  std::vector<row> to_look_at = filtered(rows, odd);  // the most serious first
   std::ranges::stable_partition(to_look_at, &row::failed);
   to.markdown_title = "lockmark: " + title(rows, to.verdict);
   to.is_comment = true;

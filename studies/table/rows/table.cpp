@@ -166,9 +166,8 @@ std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_
     for (auto& [column, values] : operations) fields.emplace_back(column, values[&r]);
     return fields;
   };
-  std::vector<record> records;
-  std::ranges::transform(rows, std::back_inserter(records), all_fields);
-  return csv_document(all_fields(row{}), std::move(records), of_command, csv_column_order);
+  return csv_document(all_fields(row{}), transformed(rows, all_fields), of_command,
+                      csv_column_order);
 }
 
 std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command) {
@@ -218,10 +217,7 @@ verdicts::ledger ledger_of_rows(const std::vector<row>& rows) {
 }
 
 provenance provenance_of_rows(const std::vector<row>& rows) {
-  std::vector<provenance> all;
-  all.reserve(rows.size());
-  for (const row& r : rows) all.push_back(r.origin);
-  return combined(all);
+  return combined(transformed(rows, &row::origin));
 }
 
 output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wide) {
