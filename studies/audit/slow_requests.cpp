@@ -215,7 +215,7 @@ request_log log_requests(const audit::subject& s, duration rtt, std::function<bo
          at = text.find(key_prefix, at)) {
       text.erase(at, key_prefix.size());
     }
-    text = without_logins(without_secrets(text, s.secrets));
+    text = without_logins(lockmark::without_secrets(text, s.secrets));
   };
   clean(log.failure);
   for (auto* messages : {&log.lone, &log.handoff}) {

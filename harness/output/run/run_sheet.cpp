@@ -51,7 +51,7 @@ sheet_table percentile_table(const stored::run_record& run, const row& r) {
 }
 
 void add_provenance(const recorded_run& run, sheet& to) {
-  const json& saved = stored::member_of(run.content(), "provenance");
+  const json& origin = stored::member_of(run.content(), "provenance");
   std::vector<std::string> lines{"run: " + run.run.id,
                                  "started: " + shown(json(run.run.started_utc)),
                                  fmt::format("seed: {}", run.run.seed)};
@@ -60,9 +60,9 @@ void add_provenance(const recorded_run& run, sheet& to) {
                                    {"uncommitted changes", "git_dirty"},
                                    {"compiler", "compiler"},
                                    {"build", "build_type"}}) {
-    lines.push_back(fmt::format("{}: {}", label, shown(stored::member_of(saved, key))));
+    lines.push_back(fmt::format("{}: {}", label, shown(stored::member_of(origin, key))));
   }
-  for (const auto& [name, value] : stored::member_of(saved, "host").items())
+  for (const auto& [name, value] : stored::member_of(origin, "host").items())
     lines.push_back(fmt::format("host {}: {}", name, shown(value)));
   for (const auto& [name, value] : run.provenance.server) lines.push_back(name + ": " + value);
   std::size_t bytes = run.provenance.job.size();
