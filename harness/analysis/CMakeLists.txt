@@ -10,7 +10,7 @@ lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
     diagnosis/freezes.cpp diagnosis/interval_judge.cpp diagnosis/load_causes.cpp
     diagnosis/nodes.cpp diagnosis/outages.cpp diagnosis/progress_rules.cpp
     diagnosis/recoveries.cpp diagnosis/server_causes.cpp diagnosis/shortfalls.cpp
-    diagnosis/standby.cpp diagnosis/time_account.cpp diagnosis/unserved_findings.cpp
+    diagnosis/standby.cpp time_account.cpp diagnosis/unserved_findings.cpp
     diagnosis/wait_analysis.cpp diagnosis/writes.cpp saving/attempt_sections.cpp
     saving/folder.cpp saving/load_sections.cpp saving/result_json.cpp saving/result_sections.cpp
     saving/verdict_sections.cpp saving/wait_sections.cpp

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "harness/analysis/diagnosis/time_account.hpp"
+#include "harness/analysis/time_account.hpp"
 
 namespace lockmark::run {
 

@@ -117,8 +117,8 @@ std::vector<job_key> load_keys() {
      always_saved, ordinary},
     {declare("connections", &job::connections, "auto",
              "how the clients of an instance connect: one connection each (per_client), through a "
-             "pool, or pipelined over one connection (shared); auto is shared for ZooKeeper and "
-             "etcd, and per_client otherwise"),
+             "pool, or pipelined over one connection (shared); auto is shared for ZooKeeper "
+             "and etcd, and per_client otherwise"),
      must_match, never_replaced, planned, saved_if_changed, ordinary},
     {declare("participants", &job::participants, "0", {0, 1'000},
              "number of child processes that run the instances, so that faults can kill or pause "

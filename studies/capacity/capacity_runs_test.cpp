@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 
 namespace lockmark::cli {
 namespace {

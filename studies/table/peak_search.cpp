@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "drivers/backends.hpp"
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 #include "harness/base/invariant.hpp"
 #include "harness/base/messages/catalog_comparison.hpp"
 #include "harness/base/strings.hpp"

@@ -122,7 +122,8 @@ brace kind_of(std::string_view before, std::string_view head) {
   if (is_word(last) || last == '>' || last == '(' || last == '{') return brace::other;
   const std::string_view solid = trimmed(head);
   if (solid.empty()) return brace::other;
-  if (solid.back() == '=' || solid.back() == ',' || solid.ends_with("return")) return brace::other;
+  if (std::string_view("=,(").contains(solid.back())) return brace::other;
+  if (solid.ends_with("return")) return brace::other;
   const std::string_view bare = without_prefixes(solid);
   if (opens_scope(bare)) return brace::scope;
   return bare.find('(') != std::string_view::npos ? brace::function : brace::other;

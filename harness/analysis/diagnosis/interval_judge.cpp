@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harness/analysis/diagnosis/factors.hpp"
+#include "harness/analysis/factors.hpp"
 
 namespace lockmark::run {
 

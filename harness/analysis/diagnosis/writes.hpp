@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 #include "harness/analysis/result.hpp"
 
 namespace lockmark::run {

@@ -177,9 +177,7 @@ std::string text_of(const message& m, language in) {
 }
 
 std::vector<std::string> texts_of(const std::vector<message>& all, language in) {
-  std::vector<std::string> texts;
-  for (const message& m : all) texts.push_back(text_of(m, in));
-  return texts;
+  return transformed(all, [in](const message& m) { return text_of(m, in); });
 }
 
 message with_grouped_digits(message m) {

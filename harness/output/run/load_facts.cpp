@@ -205,9 +205,9 @@ std::string network_text(const stored::run_record& run) {
 }
 
 std::string trace_text(const stored::trace_section& trace, digit_form d) {
-  return fmt::format("{} requests over {:.1f} s from {}{}", count_text(trace.rows, d), trace.span_s,
-                     trace.file,
-                     trace.speed > 0 ? ", replayed at " + shown(*trace.speed) + "x" : "");
+  return fmt::format(
+      "{} requests over {:.1f} s from {}{}", count_text(trace.rows, d), trace.span_s, trace.file,
+      trace.speed > 0 ? ", replayed at " + shown(trace.speed.value_or(1)) + "x" : "");
 }
 
 // The columns of a table of operations or stages.

@@ -181,8 +181,13 @@ class summary_fitter {
                             transformed(list.items, &list_item::rank),
                             std::max<std::size_t>(place.most, 1));
     kept.apply_to(list.items);
-    if (std::string& label = list.items.front().content.label; label.empty()) label = first.label;
     const std::size_t omitted = kept.omitted().size();
+    // The last fact is cut first, so it must be the least important one.
+    if (first.role == text_role::fact && (omitted > 0 || last_lines != no_limit)) {
+      if (list.items.front().content.label == first.label) list.items.front().content.label.clear();
+      std::ranges::stable_sort(list.items, {}, &list_item::rank);
+    }
+    if (std::string& label = list.items.front().content.label; label.empty()) label = first.label;
     const bool ends_with_count = !place.note && (list.lead || first.role == text_role::fact);
     for (list_item& item : list.items) {
       const bool is_last = &item == &list.items.back();
@@ -232,7 +237,12 @@ class summary_fitter {
       if (blocks[i]->place.level != priority::shortened) continue;
       by_height.emplace_back(height_of({.conclusion = {.blocks = {*blocks[i]}}}), i);
     }
-    std::ranges::sort(by_height, std::greater{});
+    // Of equally tall blocks, the last is shortened. Facts end with the verdict, so there the
+    // first.
+    std::ranges::sort(by_height, std::greater{}, [&](const auto& entry) {
+      const auto& [height, i] = entry;
+      return std::pair(height, lines_of_last_fact(*blocks[i]) > 0 ? blocks.size() - i : i);
+    });
     for (const auto& [height, i] : by_height) {
       // A list of facts loses the lines of its last item before the item itself.
       if (const std::size_t lines = lines_of_last_fact(*blocks[i]);

@@ -255,9 +255,11 @@ void add_summary_notes(const study_list& studies, report::sheet& to) {
   for (const verdicts::obligation& o : to.verdict.findings())
     notes.items.push_back({{verdicts::sentence_of(o), text_role::item}, report::id_of(o)});
   for (const saved_study& study : studies) {
+    // An early end is a finding too.
+    const auto early_end =
+        study.ended_early.transform([](const auto& end) { return ended_early_note(end.why); });
     for (const std::string& note : study.notes) {
-      // An early end is a finding too.
-      if (study.ended_early && note == ended_early_note(study.ended_early->why)) continue;
+      if (note == early_end) continue;
       const std::string text = note_text(studies, study, note);
       notes.items.push_back({{text, text_role::item}, text});
     }

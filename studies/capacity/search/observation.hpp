@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 #include "harness/base/stats/confidence.hpp"
 #include "harness/base/stats/histogram.hpp"
 #include "studies/capacity/search/evidence.hpp"

@@ -6,7 +6,7 @@
 #include <functional>
 #include <map>
 
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 #include "harness/base/durability.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_table.hpp"

@@ -11,7 +11,7 @@
 
 #include <vector>
 
-#include "harness/analysis/diagnosis/cause.hpp"
+#include "harness/analysis/cause.hpp"
 
 namespace lockmark::run {
 

@@ -1,4 +1,4 @@
-#include "harness/analysis/diagnosis/time_account.hpp"
+#include "harness/analysis/time_account.hpp"
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "harness/analysis/diagnosis/factors.hpp"
+#include "harness/analysis/factors.hpp"
 #include "harness/base/messages/messages.hpp"
 
 namespace lockmark::run {
