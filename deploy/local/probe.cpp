@@ -15,10 +15,12 @@ verdict judge_redis(std::string_view answer) {
   return answer.starts_with("+PONG") ? verdict::ready : verdict::not_yet;  // or -LOADING
 }
 
-// Null without TLS. A request may contain a password, so the server's certificate is checked.
+// Null without TLS. A request may contain a password, so the certificate must come from the
+// cluster's own authority. Its name does not matter.
 std::shared_ptr<const tls_context> tls_context_in(const std::string& folder) {
   if (folder.empty()) return nullptr;
   tls_settings settings;
+  settings.verify_name = false;
   settings.ca = folder + "/ca.pem";
   if (has_file(folder + "/client.pem")) {
     settings.cert = folder + "/client.pem";

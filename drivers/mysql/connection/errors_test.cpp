@@ -9,32 +9,32 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-const endpoint tried{
+const endpoint dummy{
     .host = "h", .port = 1, .user = "lm", .password = "secret", .database = "d", .tls = {}};
 
 // The sentences of common failures name the place and the thing to check.
 TEST(errors, login_failures_have_sentences) {
-  EXPECT_THAT(sentence(tried, {1045, "Access denied"}),
+  EXPECT_THAT(sentence(dummy, {1045, "Access denied"}),
               AllOf(HasSubstr("mysql://h:1/d"), HasSubstr("'lm'"), Not(HasSubstr("secret"))));
-  EXPECT_THAT(sentence(tried, {1049, "Unknown database 'd'"}), HasSubstr("does not exist"));
-  EXPECT_THAT(sentence(tried, {1040, "Too many connections"}), HasSubstr("connection limit"));
-  EXPECT_THAT(sentence(tried, {2002, "refused"}), HasSubstr("cannot connect to the server"));
-  EXPECT_THAT(sentence(tried, {2059, "Authentication plugin 'x' cannot be loaded"}),
+  EXPECT_THAT(sentence(dummy, {1049, "Unknown database 'd'"}), HasSubstr("does not exist"));
+  EXPECT_THAT(sentence(dummy, {1040, "Too many connections"}), HasSubstr("connection limit"));
+  EXPECT_THAT(sentence(dummy, {2002, "refused"}), HasSubstr("cannot connect to the server"));
+  EXPECT_THAT(sentence(dummy, {2059, "Authentication plugin 'x' cannot be loaded"}),
               AllOf(HasSubstr("is unavailable"), HasSubstr("'x'")));
-  EXPECT_THAT(sentence(tried, {connect_failure::timed_out, ""}), HasSubstr("timed out"));
+  EXPECT_THAT(sentence(dummy, {connect_failure::timed_out, ""}), HasSubstr("timed out"));
 }
 
 // The sentence of a failed statement distinguishes silence, a broken connection and a refusal.
 TEST(errors, statement_failures_have_sentences) {
   answer a;
   a.unknown = doubt::deadline;
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("cannot drop it: timed out"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("cannot drop it: timed out"));
   a.unknown = doubt::connection_lost;
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("was lost"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("was lost"));
   a.unknown.reset();
   a.error = 1142;
   a.text = "DROP command denied";
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("error 1142: DROP command denied"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("error 1142: DROP command denied"));
 }
 
 // The errors of a replica and of a Galera node without its cluster send clients to another server;

@@ -10,13 +10,13 @@ using testing::HasSubstr;
 using testing::Not;
 using reason = connect_failure::reason;
 
-const endpoint tried{
+const endpoint dummy{
     .host = "h", .port = 1, .user = "lm", .password = "secret", .database = "d", .tls = {}};
 
 // The sentences of common failures name the place and the thing to check.
 TEST(errors, login_failures_have_sentences) {
   const auto refused = [](const char* sqlstate, const char* text) {
-    return sentence(tried, {reason::refused, sqlstate, text});
+    return sentence(dummy, {reason::refused, sqlstate, text});
   };
   EXPECT_THAT(refused("28P01", "password authentication failed"),
               AllOf(HasSubstr("postgres://h:1/d"), HasSubstr("'lm'"), Not(HasSubstr("secret"))));
@@ -25,13 +25,13 @@ TEST(errors, login_failures_have_sentences) {
   EXPECT_THAT(refused("53300", "too many"), HasSubstr("connection limit"));
   EXPECT_THAT(refused("57P03", "starting up"), HasSubstr("right now"));
   EXPECT_THAT(refused("XX000", "what"), HasSubstr("error XX000: what"));
-  EXPECT_THAT(sentence(tried, {reason::unreachable, "", "Connection refused"}),
+  EXPECT_THAT(sentence(dummy, {reason::unreachable, "", "Connection refused"}),
               AllOf(HasSubstr("cannot connect to the server"), HasSubstr("refused")));
-  EXPECT_THAT(sentence(tried, {reason::timed_out, "", ""}), HasSubstr("timed out"));
-  EXPECT_THAT(sentence(tried, {reason::tls, "", "certificate verify failed"}),
+  EXPECT_THAT(sentence(dummy, {reason::timed_out, "", ""}), HasSubstr("timed out"));
+  EXPECT_THAT(sentence(dummy, {reason::tls, "", "certificate verify failed"}),
               HasSubstr("TLS failed"));
-  EXPECT_THAT(sentence(tried, {reason::plain_password, "", ""}), HasSubstr("sslmode=verify-full"));
-  EXPECT_THAT(sentence(tried, {reason::nonsense, "", "what"}),
+  EXPECT_THAT(sentence(dummy, {reason::plain_password, "", ""}), HasSubstr("sslmode=verify-full"));
+  EXPECT_THAT(sentence(dummy, {reason::nonsense, "", "what"}),
               HasSubstr("not a PostgreSQL server"));
 }
 
@@ -39,16 +39,16 @@ TEST(errors, login_failures_have_sentences) {
 TEST(errors, statement_failures_have_sentences) {
   answer a;
   a.unknown = doubt::deadline;
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("cannot drop it: timed out"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("cannot drop it: timed out"));
   a.unknown = doubt::connection_lost;
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("was lost"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("was lost"));
   a.sqlstate = "57P01";
   a.text = "terminating connection";
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("error 57P01: terminating connection"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("error 57P01: terminating connection"));
   a.unknown.reset();
   a.sqlstate = "42501";
   a.text = "must be owner";
-  EXPECT_THAT(sentence(tried, "drop it", a), HasSubstr("error 42501: must be owner"));
+  EXPECT_THAT(sentence(dummy, "drop it", a), HasSubstr("error 42501: must be owner"));
 }
 
 // A standby's error sends clients to another server; a conflict does not, nor does it end the run.
