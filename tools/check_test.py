@@ -65,6 +65,17 @@ class Shares(InFolder):
         self.commit(103, "part4")
         self.assertEqual(self.chosen("HEAD~"), chosen)
 
+    def test_a_move_keeps_earlier_changes_and_is_none_itself(self):
+        self.commit(0, "part1", "part2", lines=9)
+        self.commit(100, "part3", lines=7)
+        self.call("git", "mv", "part1", "old")
+        self.call("git", "mv", "part3", "recent")
+        source = self.path / "part2/0.cpp"
+        source.write_text('#include "moved.hpp"\n' + source.read_text())
+        self.commit(101)
+        self.enterContext(contextlib.chdir(self.path))
+        self.assertEqual(Share("HEAD").changed_lines, {Path("recent/100.cpp"): 7})
+
     def test_a_wide_change_gets_its_largest_parts(self):
         self.commit(0, *NAMES)
         self.commit(1, "part8", "part9", lines=50)

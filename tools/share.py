@@ -44,10 +44,18 @@ class Share:
         if is_shallow and _git("rev-list", recent, "--max-parents=0", digest):
             sys.exit("Cannot choose a share: this shallow clone lacks the recent history. "
                      "Run 'git fetch --unshallow'.")
-        log = _git("log", recent, "--format=", "--numstat", "--no-renames", digest)
-        for line in filter(None, log.splitlines()):
-            *counts, name = line.split("\t")
-            self.changed_lines[Path(name)] += sum(int(n) for n in counts if n.isdigit())
+        # Moving a file, or changing only its includes, is not a change to its code.
+        log = _git("log", recent, "--reverse", "--format=", "--numstat", "-z", "--find-renames",
+                   "--ignore-matching-lines=^#include", digest)
+        fields = filter(None, log.split("\0"))
+        for field in fields:
+            *counts, name = field.split("\t")
+            lines = sum(int(n) for n in counts if n.isdigit())
+            if not name:
+                old, name = next(fields), next(fields)
+                lines += self.changed_lines.pop(Path(old), 0)
+            if lines:
+                self.changed_lines[Path(name)] += lines
 
     def in_rotation(self, names: Iterable[str]) -> set[str]:
         """Return this commit's part of the names, which is empty only if there are none."""
