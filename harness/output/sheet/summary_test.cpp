@@ -140,7 +140,9 @@ TEST(sheet_summary, shortens_the_tallest_block_and_counts_its_items) {
                           {labelled("", "worst")}}},
                         shortened);
   s.conclusion.add_list({{{labelled("errors", "x")}, {labelled("", "y")}}}, shortened);
-  EXPECT_EQ(sheet_summary(s, 80), "stages  a\n        worst (+2 more)\nerrors  x (+1 more)\n");
+  EXPECT_EQ(sheet_summary(s, 80), "stages  worst (+3 more)\nerrors  x\n        y\n");
+  s.summary_lines = 4;
+  EXPECT_EQ(sheet_summary(s, 80), "stages  worst\n        a (+2 more)\nerrors  x\n        y\n");
   s.summary_lines = 2;
   EXPECT_EQ(sheet_summary(s, 80), "stages  worst (+3 more)\nerrors  x (+1 more)\n");
 }
