@@ -183,7 +183,8 @@ class Quick(Case):
         for name, grade, tps, p99 in (("good", 0, 207328, 0.001), ("worst", 4, 300000, "+Inf")):
             results = good_results(name, 1, grade)
             row = re.search(r"row_grade{(.*)}", results)[1]
-            text += (f'{results}lockmark_row_headline{{{row},figure="tps"}} {tps}\n'
+            text += (f'{results}lockmark_row_figure{{{row},figure="tps"}} {tps}\n'
+                     f'lockmark_row_headline{{{row},figure="tps"}} {tps}\n'
                      f'lockmark_row_headline{{{row},figure="p99"}} {p99}\n')
         self.prometheus.push("all", text)
         view = self.view("comparison")

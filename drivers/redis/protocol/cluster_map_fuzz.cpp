@@ -12,14 +12,14 @@ namespace {
 
 using namespace lockmark::redis;
 
-const host_port asked{"10.0.0.1", 7000};
+const lockmark::host_port asked{"10.0.0.1", 7000};
 const cluster_map::translation nat{{{"h", 1}, {"outside", 9001}}};
 constexpr std::array<std::uint16_t, 5> some_slots{0, 1, 100, 8191, slot_count - 1};
 
 std::string owners(const cluster_map& map) {
   std::string all;
   for (const std::uint16_t slot : some_slots) {
-    const host_port* const master = map.master_of(slot);
+    const lockmark::host_port* const master = map.master_of(slot);
     if (master != nullptr) {
       assert(std::ranges::count(map.masters(), *master) == 1 && master->port > 0);
       all += master->host + ':' + std::to_string(master->port);
