@@ -28,7 +28,8 @@ using namespace std::chrono_literals;
 class speaker {
  public:
   speaker() {
-    where = read_servers(fmt::format("postgres://u:p@127.0.0.1:{}/d", listener_.port))[0];
+    where = read_servers(
+        fmt::format("postgres://u:p@127.0.0.1:{}/d?sslmode=disable", listener_.port))[0];
     std::thread([this] { speak(); }).detach();
   }
 
