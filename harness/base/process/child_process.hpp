@@ -47,7 +47,7 @@ class child_process {
   // Returns once the program runs. If it cannot, the error names the program and the reason.
   explicit child_process(const child_options& options);
 
-  // Starts the program under a guard (process_guard.hpp), so that neither it nor its process group
+  // Starts the program under a guard (child_process.cpp), so that neither it nor its process group
   // outlives this process. pid() is the guard's, signals go to the program's group, and the status
   // is the program's. Does not wait: if the program cannot be executed, it writes the reason to its
   // standard error and ends with status 127. The guard keeps the descriptor `held` open.
