@@ -8,6 +8,7 @@
 #include <numeric>
 
 #include "harness/base/stats/confidence.hpp"
+#include "harness/base/stats/distributions.hpp"
 #include "harness/base/stats/random.hpp"
 
 namespace lockmark::stats {
@@ -91,16 +92,12 @@ void read_quantiles(std::span<const double> quantiles, const block_sums& blocks,
 
 // How much wider an interval from k blocks must be than the percentiles of the draws. Resampling k
 // blocks shows only (k - 1) / k of the variance, and that from a small sample: Student's t for the
-// 1.5 (k - 1) degrees of freedom of overlapping blocks (Meketon and Schmeiser, 1984), by its
-// expansion around the normal quantile.
+// 1.5 (k - 1) degrees of freedom of overlapping blocks (Meketon and Schmeiser, 1984).
 double small_sample_factor(std::size_t blocks) {
-  constexpr double z = 1.959964;
-  constexpr double z3 = z * z * z;
+  constexpr double one_side = (1 - confidence_level) / 2;
   const auto k = static_cast<double>(blocks);
-  const double freedom = 1.5 * (k - 1);
-  const double t =
-      z + (z3 + z) / (4 * freedom) + (5 * z3 * z * z + 16 * z3 + 3 * z) / (96 * freedom * freedom);
-  return std::sqrt(k / (k - 1)) * t / z;
+  return std::sqrt(k / (k - 1)) * student_quantile(one_side, 1.5 * (k - 1)) /
+         student_quantile(one_side, HUGE_VAL);
 }
 
 // Moves `value_ns` away from `centre_ns` by `factor` on a logarithmic scale.

@@ -153,6 +153,22 @@ TEST(bootstrap, is_deterministic_and_needs_two_blocks) {
   EXPECT_LT(first.front()->low.value_ns, first.front()->high.value_ns);
 }
 
+// The resampled medians span a factor of 2. With 1.5 degrees of freedom, t is 6.017.
+TEST(bootstrap, widens_the_interval_of_two_blocks_by_students_t) {
+  interval_bootstrap series;
+  for (int r = 0; r < 10; ++r) {
+    histogram interval;
+    interval.record(r < 5 ? 1'000'000 : 2'000'000);
+    series.add(interval, 0);
+  }
+  const double q = 0.5;
+  const auto found = series.intervals(std::span(&q, 1), 0, 1).front();
+  ASSERT_TRUE(found);
+  const double span =
+      static_cast<double>(found->high.value_ns) / static_cast<double>(found->low.value_ns);
+  EXPECT_NEAR(std::log2(span), std::sqrt(2.0) * 6.017 / 1.960, 0.02);
+}
+
 // Time-outs in a few intervals leave the upper end open, and the lower one a number.
 TEST(bootstrap, carries_censored_attempts) {
   interval_bootstrap series;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/stats/distributions.hpp"
+
 namespace lockmark::capacity {
 
 std::int64_t confirmation::attempts() const {
@@ -68,7 +70,7 @@ double confirmation::highest_share(std::size_t objective) const {
       (squares * n / (n - 1)) - (chance_variation * burst * all * share * (1 - share));
   const double variance = std::max(0.0, excess) / (all * all);
   const double minutes = std::min(1.0, all / rate_per_s_ / minute_s);
-  return share + (student_quantile(0.1, n - 1) * std::sqrt(variance * (1 + minutes)));
+  return share + (stats::student_quantile(0.1, n - 1) * std::sqrt(variance * (1 + minutes)));
 }
 
 bool confirmation::holds(std::span<const objective_evidence> evidence) const {

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <limits>
 
+#include "harness/base/stats/distributions.hpp"
+
 namespace lockmark::capacity {
 namespace {
 
@@ -23,28 +25,6 @@ std::vector<stretch> grouped(const stretches& run) {
     groups.push_back(g);
   }
   return groups;
-}
-
-// The upper quantile of the normal distribution, by Acklam's rational approximation of its middle
-// and tail (relative error below 1.2e-9).
-double normal_quantile(double tail) {
-  constexpr double a[] = {-3.969683028665376e+01, 2.209460984245205e+02,  -2.759285104469687e+02,
-                          1.383577518672690e+02,  -3.066479806614716e+01, 2.506628277459239e+00};
-  constexpr double b[] = {-5.447609879822406e+01, 1.615858368580409e+02, -1.556989798598866e+02,
-                          6.680131188771972e+01, -1.328068155288572e+01};
-  constexpr double c[] = {-7.784894002430293e-03, -3.223964580411365e-01, -2.400758277161838e+00,
-                          -2.549732539343734e+00, 4.374664141464968e+00,  2.938163982698783e+00};
-  constexpr double d[] = {7.784695709041462e-03, 3.224671290700398e-01, 2.445134137142996e+00,
-                          3.754408661907416e+00};
-  if (tail < 0.02425) {
-    const double q = std::sqrt(-2 * std::log(tail));
-    return -(((((c[0] * q + c[1]) * q + c[2]) * q + c[3]) * q + c[4]) * q + c[5]) /
-           ((((d[0] * q + d[1]) * q + d[2]) * q + d[3]) * q + 1);
-  }
-  const double q = 0.5 - tail;
-  const double r = q * q;
-  return (((((a[0] * r + a[1]) * r + a[2]) * r + a[3]) * r + a[4]) * r + a[5]) * q /
-         (((((b[0] * r + b[1]) * r + b[2]) * r + b[3]) * r + b[4]) * r + 1);
 }
 
 std::vector<stretch> grouped(std::span<const stretches> runs) {
@@ -74,7 +54,8 @@ bounds bound_ratio(const std::vector<double>& x, const std::vector<double>& y, d
   if (n < 4) return {ratio, 0, infinite};
   double squares = 0;
   for (std::size_t i = 0; i < x.size(); ++i) squares += std::pow(x[i] - ratio * y[i], 2);
-  const double margin = student_quantile(doubt, n - 1) * std::sqrt(squares * n / (n - 1)) / sum_y;
+  const double margin =
+      stats::student_quantile(doubt, n - 1) * std::sqrt(squares * n / (n - 1)) / sum_y;
   return {ratio, std::max(0.0, ratio - margin), ratio + margin};
 }
 
@@ -102,14 +83,6 @@ void set_bounds(share_bounds& result, double t) {
 
 }  // namespace
 
-double student_quantile(double tail, double freedom) {
-  const double z = normal_quantile(tail);
-  const double z3 = z * z * z;
-  const double z5 = z3 * z * z;
-  return z + (z3 + z) / (4 * freedom) + (5 * z5 + 16 * z3 + 3 * z) / (96 * freedom * freedom) +
-         (3 * z5 * z * z + 19 * z5 + 17 * z3 - 15 * z) / (384 * freedom * freedom * freedom);
-}
-
 share_bounds bound_share(std::span<const stretches> runs, double doubt) {
   const std::vector<stretch> groups = grouped(runs);
   std::int64_t attempts = 0, late = 0;
@@ -123,7 +96,7 @@ share_bounds bound_share(std::span<const stretches> runs, double doubt) {
   const auto n = static_cast<double>(attempts);
   result.share = static_cast<double>(late) / n;
   result.worth = n / crowding(groups, result.share, n);
-  set_bounds(result, student_quantile(doubt, static_cast<double>(groups.size() - 1)));
+  set_bounds(result, stats::student_quantile(doubt, static_cast<double>(groups.size() - 1)));
   return result;
 }
 
@@ -148,7 +121,8 @@ growth_bounds bound_growth(std::span<const stretches> runs, double doubt) {
   if (freedom < 2 || time_squares <= 0) return {0, -infinite, infinite};
   const double slope = products / time_squares;
   const double residual = std::max(0.0, waiting_squares - slope * products) / freedom;
-  const double margin = student_quantile(doubt, freedom) * std::sqrt(residual / time_squares);
+  const double margin =
+      stats::student_quantile(doubt, freedom) * std::sqrt(residual / time_squares);
   return {slope, slope - margin, slope + margin};
 }
 

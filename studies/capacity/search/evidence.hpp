@@ -67,8 +67,4 @@ struct bounds {
 bounds bound_mean_wait_s(std::span<const stretches> runs, double doubt);
 bounds bound_attempts_per_s(std::span<const stretches> runs, double doubt);
 
-// Student's t quantile for an upper tail of `tail` (0 to 0.5): Cornish and Fisher's expansion,
-// accurate to 2 % for five degrees of freedom and more.
-double student_quantile(double tail, double freedom);
-
 }  // namespace lockmark::capacity

@@ -68,6 +68,12 @@ TEST(growth, is_the_slope_of_the_backlog_and_not_its_height) {
   EXPECT_GT(some.low, 2.5);
 }
 
+// The slope is 0, and its standard error is the root of (4 / 2) / 5. Tables give t = 9.925.
+TEST(growth, has_students_bounds_with_two_degrees_of_freedom) {
+  const stretches run{{{10, 0, 3}, {10, 0, 1}, {10, 0, 1}, {10, 0, 3}}, 1};
+  EXPECT_NEAR(bound_growth(std::vector{run}, 0.005).high, 9.925 * std::sqrt(0.4), 0.001);
+}
+
 TEST(means, follow_from_littles_law) {
   stretches run{{}, 0.5};
   for (int i = 0; i < 60; ++i) run.parts.push_back({100 + i % 3, 0, 2.0 + 0.1 * (i % 5)});
@@ -76,13 +82,6 @@ TEST(means, follow_from_littles_law) {
   EXPECT_NEAR(wait.value, 2.2 / 202, 1e-4);
   EXPECT_LT(wait.low, wait.value);
   EXPECT_NEAR(bound_attempts_per_s(std::vector{run}, 0.025).value, 202, 0.01);
-}
-
-TEST(student, agrees_with_the_tables) {
-  EXPECT_NEAR(student_quantile(0.025, 1e9), 1.959964, 1e-5);
-  EXPECT_NEAR(student_quantile(0.005, 29), 2.7564, 0.002);
-  EXPECT_NEAR(student_quantile(0.025, 10), 2.2281, 0.002);
-  EXPECT_NEAR(student_quantile(0.005, 5), 4.0321, 0.08);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/stats/distributions.hpp"
+
 namespace lockmark::capacity {
 namespace {
 
@@ -94,7 +96,7 @@ bounds bound_stalled_share(std::span<const step_sample> steps, double low_per_s,
   const stall_totals stalls = total_stalls(steps, low_per_s);
   if (stalls.sum_s <= 0 || stalls.length_s <= 0) return {};
   return bound_events(stalls.sum_s, stalls.squares_s2, stalls.squares_s2 / stalls.sum_s,
-                      stalls.length_s, student_quantile(doubt, HUGE_VAL));
+                      stalls.length_s, stats::student_quantile(doubt, HUGE_VAL));
 }
 
 bounds bound_floor(std::span<const step_sample> steps, double low_per_s, double doubt) {
@@ -104,7 +106,7 @@ bounds bound_floor(std::span<const step_sample> steps, double low_per_s, double 
   const double variance_s2 =
       std::max({low.within_s2, low.between_s2, low.late_s / low.rate_per_s()});
   bounds b = bound_events(low.late_s, variance_s2, event_s, low.length_s,
-                          student_quantile(doubt, std::max(3, low.count - 1)));
+                          stats::student_quantile(doubt, std::max(3, low.count - 1)));
   // Lateness that the load causes falls at least in proportion to the rate.
   const pooled_steps faster =
       pool_steps(steps, std::max(low_per_s, 2 * low.rate_per_s()), 20 * low_per_s);
