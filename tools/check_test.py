@@ -55,6 +55,15 @@ class Shares(InFolder):
         printed = self.call(ROOT / "tools/share.py", "HEAD", "--sanitizer").stdout
         self.assertEqual(printed.strip(), share.sanitizer_preset)
 
+    def test_every_group_of_server_tests_comes_first_for_some_commit(self):
+        first = set()
+        for hour in range(12):
+            self.commit(hour)
+            groups = self.call(ROOT / "tools/share.py", "HEAD", "--server-groups").stdout.split()
+            self.assertCountEqual(groups, "1234")
+            first.add(groups[0])
+        self.assertCountEqual(first, "1234")
+
     def test_recent_commits_count_and_a_share_can_be_repeated(self):
         self.commit(0, *NAMES)
         self.commit(100, "part1", "part2")
@@ -96,11 +105,24 @@ class Shares(InFolder):
         self.assertEqual(self.chosen(), chosen)
 
 
+class ServerGroups(InFolder):
+    def test_each_test_is_in_one_group_and_the_longest_are_spread(self):
+        (self.path / "tests").mkdir()
+        longest = NAMES[::4][:4]
+        (self.path / "tests/typical_seconds.txt").write_text(
+            "".join(f"{name} 100\n" for name in longest))
+        groups = [self.call("bash", "-c", f'. "$0"; in_group {number}', ROOT / "tools/suites.sh",
+                            input="\n".join(NAMES)).stdout.split() for number in range(1, 5)]
+        self.assertCountEqual([name for group in groups for name in group], NAMES)
+        self.assertCountEqual([group[0] for group in groups], longest)
+
+
 class Options(InFolder):
     def test_no_tier_is_dropped_silently(self):
         for words, status in (("--servers --extended", 2), ("--lint --quick", 2),
                               ("--servers --sanitizers --all", 2), ("--share ^HEAD", 2),
-                              ("--sanitizers --servers", 0)):
+                              ("--servers --server-group 1", 2), ("--server-group 5", 2),
+                              ("--server-group 4", 0), ("--sanitizers --servers", 0)):
             done = self.call(ROOT / "check", *words.split(), "--help", check=False)
             self.assertEqual(done.returncode, status, words)
 

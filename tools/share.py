@@ -20,6 +20,8 @@ RECENT_SECONDS = 24 * 3600
 PARTS = 16
 # The most that changes can add, so that a change to every folder stays within the time limit.
 MOST_CHANGED = 1 / 8
+# The server tests are divided into this many groups. It divides PARTS, so all are equally likely.
+SERVER_GROUPS = 4
 # Even a small share of a sanitizer's tests needs most libraries, so each commit makes only one of
 # these builds.
 SANITIZER_PRESETS = ("dev", "tsan")
@@ -37,6 +39,7 @@ class Share:
         digest, seconds = _git("log", "-1", "--format=%H %ct", commit, "--").split()
         turn, self._part = divmod(int(digest, 16), PARTS)
         self.sanitizer_preset = SANITIZER_PRESETS[turn % len(SANITIZER_PRESETS)]
+        self.server_groups = [(self._part + n) % SERVER_GROUPS + 1 for n in range(SERVER_GROUPS)]
         self.changed_lines: Counter[Path] = Counter()
         recent = f"--max-age={int(seconds) - RECENT_SECONDS}"
         # The oldest commit of a shallow clone seems to add every file.
@@ -77,10 +80,15 @@ def main() -> None:
     parser.add_argument("commit")
     parser.add_argument("--sanitizer", action="store_true",
                         help="print the preset of the commit's sanitizer build instead")
+    parser.add_argument("--server-groups", action="store_true",
+                        help="print the groups of server tests instead, the commit's own first")
     options = parser.parse_args()
     share = Share(options.commit)
     if options.sanitizer:
         print(share.sanitizer_preset)
+        return
+    if options.server_groups:
+        print(*share.server_groups)
         return
     folders_by_name = {name: folders for name, *folders in map(str.split, sys.stdin)}
     for name in sorted(share.choose(folders_by_name)):

@@ -70,12 +70,33 @@ programs() {
     if is_shared "$1"; then in_share "$1"; else grep -vxF "$left_out" || true; fi
 }
 
+# leave_out NAMES KEPT_NAMES
+leave_out() {
+  left_out+=$'\n'$(grep -vxF "$2" <<<"$1" || true)
+}
+
+# in_group NUMBER: reads names of tests, and prints those in this one of four groups. The tests are
+# dealt out from the longest to the shortest, so the groups take about equally long.
+in_group() {
+  awk 'NR == FNR { seconds[$1] = $2; next } { print seconds[$1] + 0, $1 }' \
+    tests/typical_seconds.txt - | sort -k 1,1nr -k 2 |
+    awk -v group="$1" '(NR - 1) % 4 + 1 == group { print $2 }'
+}
+
+# keep_server_group NUMBER: leaves out the other server tests.
+keep_server_group() {
+  local all
+  all=$(programs release server)
+  leave_out "$all" "$(in_group "$1" <<<"$all")"
+  echo "== server tests: group $1 of 4. To repeat only these: ./check --server-group $1"
+}
+
 # rotate PRESET LABELS: leaves out the programs with these labels, except for the share of $share.
 rotate() {
   local all chosen
   all=$(programs "$1" "$2")
   chosen=$(tools/share.py "$share" <<<"$all")
-  left_out=$(grep -vxF "$chosen" <<<"$all")
+  leave_out "$all" "$chosen"
   echo "== share of the ${2//|/, } tests: ${chosen//$'\n'/ }"
 }
 
