@@ -6,6 +6,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/job/job_keys.hpp"
+#include "harness/job/redaction.hpp"
 #include "harness/job/target/target.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/traces.hpp"
@@ -141,6 +142,7 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
         "a control loses updates, so it has no capacity; compare it with lockmark table");
   capacity::subject what;
   what.lock = lock.name;
+  what.client_file = found_in(config::redacted(job.job).options, "client");
   what.topology = where.topology;
   what.target = where.redacted;
   what.scenario = job.name;

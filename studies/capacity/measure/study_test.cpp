@@ -490,6 +490,19 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
   });
 }
 
+TEST_F(a_study, without_runs_is_named_after_the_file_of_its_client) {
+  conduct(usual("p99<50ms"));
+  found_.what.lock = "exec/lock";
+  found_.what.client_file = "src/mine.py";
+  auto saved = study_json(found_, {});
+  EXPECT_EQ(saved["name"], "mine.py");
+
+  saved.erase("name");
+  saved["job"] = "lock: exec/lock\noptions:\n  client: src/old.py\n";
+  EXPECT_THAT(report::render(read_output(saved.dump(), "", {}), "md"),
+              HasSubstr("old.py sustains"));
+}
+
 TEST_F(a_study, is_written_for_people_and_for_programs) {
   conduct(usual("p99<50ms"));
   const std::string text = shown_as("md", found_);

@@ -22,6 +22,7 @@ namespace lockmark::capacity {
 // The lock, as known before any measurement.
 struct subject {
   std::string lock;
+  std::string client_file;  // options.client, redacted
   std::string topology;
   std::string target;  // redacted
   std::string scenario;

@@ -22,20 +22,6 @@ namespace {
 using report::record;
 using stored::encode;
 
-// For a study without runs. The job is YAML as lockmark prints it.
-std::string name_in_job(const saved_study& study) {
-  constexpr std::string_view option = "\n  client: ";
-  report::row lock;
-  lock.lock = study.lock;
-  const std::string& job = study.job;
-  if (const std::size_t at = job.find(option); at != std::string::npos) {
-    const std::size_t first = at + option.size();
-    lock.client_file = job.substr(first, job.find('\n', first) - first);
-    std::erase(lock.client_file, '"');
-  }
-  return report::name_of_lock(lock);
-}
-
 // A search overloads the lock on purpose.
 bool is_sign_of_overload(const verdicts::obligation& o) {
   return o.why.is(finding_type::few_grants) || o.why.is(finding_type::overload) ||
@@ -72,7 +58,10 @@ void add_run_fields(const std::vector<report::recorded_run>& runs, saved_study& 
       name = report::name_of_lock(run);
     }
   }
-  study.name = name.empty() ? name_in_job(study) : name;
+  report::row planned;
+  planned.lock = study.lock;
+  planned.client_file = study.client_file;
+  study.name = name.empty() ? report::name_of_lock(planned) : name;
   study.origin = report::combined(origins);
   study.origin.relayed = false;  // a study reports that in a note
 }

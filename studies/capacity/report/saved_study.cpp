@@ -29,10 +29,22 @@ void group_digits(std::vector<saved_plan_line>& plan) {
   }
 }
 
+// The job of an earlier release may have keys that parse_job() refuses.
+std::string client_in_job(const std::string& job) {
+  constexpr std::string_view option = "\n  client: ";
+  const std::size_t at = job.find(option);
+  if (at == std::string::npos) return "";
+  const std::size_t first = at + option.size();
+  std::string file = job.substr(first, job.find('\n', first) - first);
+  std::erase(file, '"');
+  return file;
+}
+
 }  // namespace
 
 saved_study load_study(const json& content) {
   auto study = stored::decode<saved_study>(content);
+  study.client_file = client_in_job(study.job);
   group_digits(study.plan);
   for (saved_growth& rate : study.growth) group_digits(rate.plan);
   study.answer_quotes_limit = study.answer.reason.contains(limit_range(study));

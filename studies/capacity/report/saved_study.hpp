@@ -216,6 +216,7 @@ struct saved_study : saved_search {
   std::vector<saved_growth> growth;
   report::provenance origin;
   stored::conclusion_section lock_checks;
+  std::string client_file;           // options.client, which is saved only as a part of `job`
   bool answer_quotes_limit = false;  // its reason has limit_range(); set by load_study()
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): it includes the base's list
   LOCKMARK_FIELDS(capacity_schema_version, or_null(answer), wanted_per_s, required, workload, lock,

@@ -202,6 +202,7 @@ saved_study record_of(const findings& f) {
   to.required = f.is_required;
   to.workload = f.workload;
   to.lock = f.what.lock;
+  to.client_file = f.what.client_file;
   to.topology = f.what.topology;
   to.target = f.what.target;
   to.scenario = f.what.scenario;
