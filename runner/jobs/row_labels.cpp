@@ -17,7 +17,7 @@ report::row with_backend_labels(report::row r) {
   const std::string_view name = backend_of(r.lock);
   // Only a built-in lock is known to write in its transactions.
   const bool syncs_commits = durability::syncs_commits(r.durability);
-  const bool inserts_rows = options_text(r).find("rows=on_demand") != std::string::npos;
+  const bool inserts_rows = stored::value_named(r.implementation.options, "rows") == "on_demand";
   if (!r.durability.empty() && (r.writes() || !syncs_commits || !r.is_external())) {
     r.syncs_to_disk = (syncs_commits || durability::syncs_changes(r.durability)) &&
                       (inserts_rows || r.writes() ||
@@ -30,7 +30,7 @@ report::row with_backend_labels(report::row r) {
   r.connections = connections_in_effect(r.lock, r.connections);
   if (!r.is_unmeasured())
     r.is_pipelined = r.connections == "shared" && !r.has_one_client_per_instance;
-  r.reimplements = library_of(r.lock, r.implementation);
+  r.reimplements = library_of(r.lock, r.implementation.summary);
   return r;
 }
 

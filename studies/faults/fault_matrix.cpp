@@ -103,7 +103,7 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
     const row& lock = locks[i];
     fault_cell fresh;
     fresh.scenario = runs[i].run.scenario;
-    fresh.lock = lock.lock + lock.implementation.substr(implementation_summary(lock).size());
+    fresh.lock = lock.lock + lock.implementation.options_text();
     fresh.name = name_with_options(lock);
     fresh.client_file = lock.client_file;
     fresh.is_external = lock.is_external();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
@@ -49,6 +50,21 @@ struct exported_row {
   LOCKMARK_FIELDS(lock, implementation, safety_class, scenario, topology, sweep, run, runs, reasons)
 };
 
+// Both formats have the options at the end of the text: "two scripts [release=del]".
+report::lock_implementation read_implementation(const std::string& text, const std::string& lock) {
+  // The label or the path of the user's own client may itself contain " [".
+  const std::size_t at = lock == "exec/lock" ? text.find(" [") : text.rfind(" [");
+  report::lock_implementation read{text.substr(0, at)};
+  if (at == std::string::npos) return read;
+  const std::string items = text.substr(at + 2, text.size() - at - 3);
+  for (const auto part : std::views::split(items, std::string_view(", "))) {
+    const std::string item(std::from_range, part);
+    const std::size_t sign = item.find('=', 1);
+    read.options.emplace_back(sign == item.npos ? "" : item.substr(0, sign), item.substr(sign + 1));
+  }
+  return read;
+}
+
 report::recorded_run run_named(const std::string& name, const std::filesystem::path& file) {
   return report::read_run(file.parent_path() / checked_run_name(name, file.string()));
 }
@@ -67,8 +83,8 @@ table_record table_in_index(const saved_table& saved, const std::filesystem::pat
     table.scenarios.emplace_back(title, config::parse_job(job, file.string()));
   for (const saved_row& s : saved.rows) {
     recorded_row& row = table.rows.emplace_back(
-        recorded_row{s.name, s.lock, s.client_file, s.implementation, s.safety_class, s.scenario,
-                     s.target, s.sweep_value, s.failure});
+        recorded_row{s.name, s.lock, s.client_file, read_implementation(s.implementation, s.lock),
+                     s.safety_class, s.scenario, s.target, s.sweep_value, s.failure});
     for (const std::string& name : s.runs) row.add(row.runs.size(), run_named(name, file));
     for (const std::string& name : s.trials) row.add_trial(run_named(name, file));
   }
@@ -93,8 +109,9 @@ void infer_layout(const std::vector<std::string>& arguments, table_record& table
 }
 
 recorded_row row_in_table_json(const exported_row& s, table_record& table) {
-  recorded_row row{s.lock,         s.lock,     "",         s.implementation,
-                   s.safety_class, s.scenario, s.topology, ""};
+  recorded_row row{
+      s.lock,         s.lock,     "",         read_implementation(s.implementation, s.lock),
+      s.safety_class, s.scenario, s.topology, ""};
   if (const std::string& sweep = s.sweep; !sweep.empty()) {
     table.sweep_key = sweep.substr(0, sweep.find('='));
     row.sweep_value = sweep.substr(sweep.find('=') + 1);
@@ -149,8 +166,8 @@ nlohmann::ordered_json table_details(const table_record& table) {
     saved.scenarios.push_back({title, config::print_job(config::redacted(job))});
   for (const recorded_row& r : table.rows) {
     if (!r.has_result()) continue;
-    saved.rows.push_back({r.lock_name, r.lock, r.client_file, r.implementation, r.safety_class,
-                          r.scenario, r.target, r.sweep_value, r.failure});
+    saved.rows.push_back({r.lock_name, r.lock, r.client_file, r.implementation.text(),
+                          r.safety_class, r.scenario, r.target, r.sweep_value, r.failure});
     for (const auto& [repetition, run] : r.runs) saved.rows.back().runs.push_back(run.run);
     for (const auto& [clients, run] : r.trials) saved.rows.back().trials.push_back(run.run);
   }

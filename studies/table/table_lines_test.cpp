@@ -182,7 +182,7 @@ TEST(row_labels, mark_the_reimplementations_but_not_the_real_clients) {
   const auto labelled = [&](const char* lock) {
     report::row r;
     r.lock = lock;
-    r.implementation = known.lock(lock).algorithm;
+    r.implementation.summary = known.lock(lock).algorithm;
     r.connections = "auto";
     r = with_backend_labels(r);
     return r.reimplements + "," + r.connections;

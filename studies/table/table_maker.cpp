@@ -25,16 +25,16 @@ namespace lockmark::cli {
 namespace {
 
 // A sweep over an option shows no other options, but two versions of a client must stay apart.
-std::string implementation_of(const table_line& l) {
-  if (!l.write.empty()) return fmt::format("{} [{}]", l.lock->algorithm, l.write);
+report::lock_implementation implementation_of(const table_line& l) {
+  const std::string summary(l.lock->algorithm);
+  if (!l.write.empty()) return {summary, {{"", l.write}}};
   constexpr std::string_view version = "options.version=";
   const auto sets_version = [&](const std::string& s) { return s.starts_with(version); };
   const bool has_version = l.client != nullptr && l.point != nullptr &&
                            std::ranges::any_of(l.client->options, sets_version) &&
                            std::ranges::none_of(l.point->settings, sets_version);
-  if (!has_version) return std::string(l.lock->algorithm);
-  return fmt::format("{} [version={}]", l.lock->algorithm,
-                     l.client->name.substr(l.client->name.find('@') + 1));
+  if (!has_version) return {summary};
+  return {summary, {{"version", l.client->name.substr(l.client->name.find('@') + 1)}}};
 }
 
 recorded_row blank_row(const named_target& t, const table_line& l) {

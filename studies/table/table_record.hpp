@@ -23,7 +23,7 @@ struct recorded_row {
   std::string lock_name;  // with the options that make it a separate row, or the client
   std::string lock;
   std::string client_file;
-  std::string implementation;
+  report::lock_implementation implementation;
   std::string safety_class;
   std::string scenario;
   std::string target;  // the name shown as the topology

@@ -207,11 +207,12 @@ void add_facts(const std::string& prefix, const json& value, json& facts) {
 json run_data(const subject& s, bool full, chart_sheet& sheet) {
   const row& r = s.in_table;
   const std::vector<std::string> reasons = texts_of(r.reasons);
+  const std::string implementation = r.implementation.text();
   json data{{"id", s.id},
             {"label", s.label},
             {"title", title_of(s)},
             {"scenario", r.scenario},
-            {"implementation", r.implementation.empty() ? name_of_lock(r) : r.implementation},
+            {"implementation", implementation.empty() ? name_of_lock(r) : implementation},
             {"folder", s.run.name},
             {"safety_class", r.shown_safety()},
             {"held", held_word(s)},

@@ -73,7 +73,7 @@ void cross_check(std::vector<row>& rows, bool is_overview) {
   for (row& r : rows) review_noise(r, rows, is_overview);
   std::map<std::tuple<std::string, std::string, std::string, std::string>, std::vector<row*>> locks;
   for (row& r : rows)
-    locks[{r.lock, r.implementation, r.client_source(), r.topology}].push_back(&r);
+    locks[{r.lock, r.implementation.text(), r.client_source(), r.topology}].push_back(&r);
   for (const auto& [lock, its_rows] : locks) {
     const bool is_broken = std::ranges::any_of(
         its_rows, [](const row* r) { return r->failed() && !(*r)["recovery"].value; });

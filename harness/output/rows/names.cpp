@@ -26,43 +26,13 @@ std::string client_path(const row& r) {
   return r.client_file.empty() ? program_in(r.client_command) : r.client_file;
 }
 
-// The options of a row, which are at the end of its `implementation`.
-struct option_list {
-  explicit option_list(const row& r) {
-    const std::string& all = r.implementation;
-    // A label or a path may itself contain " [".
-    const std::size_t at = r.is_own_client() ? all.find(" [") : all.rfind(" [");
-    summary = all.substr(0, at);
-    if (at != std::string::npos) items = ", " + all.substr(at + 2, all.size() - at - 3) + ", ";
-  }
-
-  void remove(const std::string& item) {
-    const std::size_t at = items.find(", " + item + ", ");
-    if (at != std::string::npos) items.erase(at, item.size() + 2);
-  }
-
-  std::string value_of(const std::string& option) const {
-    const std::size_t at = items.find(", " + option + "=");
-    if (at == std::string::npos) return "";
-    const std::size_t first = at + option.size() + 3;
-    return items.substr(first, items.find(", ", first) - first);
-  }
-
-  std::string text() const {
-    return items.size() <= 4 ? "" : fmt::format(" [{}]", items.substr(2, items.size() - 4));
-  }
-
-  std::string summary;
-  std::string items;  // each one is between two ", "
-};
-
 bool is_shipped_client(const row& r) {
   return r.is_external() && !r.is_own_client();
 }
 
 std::string short_name(const row& r) {
   if (is_shipped_client(r)) {
-    const std::string version = option_list(r).value_of("version");
+    const std::string version = stored::value_named(r.implementation.options, "version");
     return version.empty() ? r.lock : r.lock + "@" + version;
   }
   if (!r.is_own_client()) return r.lock;
@@ -71,18 +41,22 @@ std::string short_name(const row& r) {
   return path.empty() ? "external client" : path.substr(path.rfind('/') + 1);
 }
 
-std::string options_in(const stored::run_record& run, const std::string& label) {
-  std::vector<std::string> all;
-  if (!label.empty()) all.push_back(label);
+stored::named<std::string> options_in(const stored::run_record& run, const std::string& label) {
+  stored::named<std::string> all;
+  if (!label.empty()) all.emplace_back("", label);
   for (const auto& [name, value] : run.provenance.lock_options) {
-    if (!label.empty() && (name == "client" || name == "command")) continue;
-    all.push_back(fmt::format("{}={}", name, value));
+    if (label.empty() || (name != "client" && name != "command")) all.emplace_back(name, value);
   }
-  if (run.has_writes() && run.writes.mode != "locked") all.push_back(run.writes.mode);
-  return all.empty() ? "" : fmt::format(" [{}]", joined(all));
+  if (run.has_writes() && run.writes.mode != "locked") all.emplace_back("", run.writes.mode);
+  return all;
 }
 
 }  // namespace
+
+std::string lock_implementation::options_text() const {
+  const auto item = [](const auto& o) { return (o.first.empty() ? "" : o.first + "=") + o.second; };
+  return options.empty() ? "" : fmt::format(" [{}]", joined(options, item));
+}
 
 bool row::is_external() const {
   return lock.starts_with("exec/");
@@ -97,7 +71,7 @@ row lock_in(const stored::run_record& run) {
   row r;
   r.lock = run.run.lock;
   r.client_label = stored::value_named(run.provenance.server, "client.label");
-  r.implementation = run.run.implementation + options_in(run, r.client_label);
+  r.implementation = {run.run.implementation, options_in(run, r.client_label)};
   if (!r.is_own_client()) return r;
   r.client_file = stored::value_named(run.provenance.lock_options, "client");
   r.client_command = stored::value_named(run.provenance.lock_options, "command");
@@ -115,22 +89,19 @@ std::string name_of_lock(const row& r) {
 }
 
 std::string options_text(const row& r) {
-  option_list options(r);
-  if (is_shipped_client(r)) options.remove("version=" + options.value_of("version"));
-  if (r.is_own_client()) {
-    options.remove(r.client_label);
-    options.remove("client=" + r.client_file);
-    options.remove("command=" + r.client_command);
-  }
-  return options.text();
+  lock_implementation shown = r.implementation;
+  // The name of the lock has these already.
+  const stored::named<std::string> of_own_client{
+      {"", r.client_label}, {"client", r.client_file}, {"command", r.client_command}};
+  std::erase_if(shown.options, [&](const auto& option) {
+    return r.is_own_client() ? std::ranges::contains(of_own_client, option)
+                             : is_shipped_client(r) && option.first == "version";
+  });
+  return shown.options_text();
 }
 
 std::string name_with_options(const row& r) {
   return name_of_lock(r) + options_text(r);
-}
-
-std::string implementation_summary(const row& r) {
-  return option_list(r).summary;
 }
 
 std::vector<row> named(std::vector<row> rows) {

@@ -69,6 +69,15 @@ struct peak_trial {
   bool is_usable = false;  // it is valid, and nearly all its attempts succeeded
 };
 
+struct lock_implementation {
+  std::string summary;
+  // A client's label and a write mode are options without a name.
+  stored::named<std::string> options{};
+
+  std::string options_text() const;  // " [release=del]", or nothing
+  std::string text() const { return summary + options_text(); }
+};
+
 struct row {
   std::string run;                // the folder's name
   std::vector<std::string> runs;  // of several that were made one row; else empty
@@ -80,8 +89,8 @@ struct row {
   std::string shown_name;      // set by named(); read it with name_of_lock()
   provenance origin;
   std::string topology;
-  std::string cluster;         // the `topology` label of its metrics, which is never a URL
-  std::string implementation;  // ends with the options, as in "two scripts [release=del]"
+  std::string cluster;  // the `topology` label of its metrics, which is never a URL
+  lock_implementation implementation;
   std::string scenario;
   std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
   std::string connections;   // empty if no mode applies
@@ -213,9 +222,6 @@ std::string options_text(const row& r);
 
 // A lock with options counts as a separate lock: "memory/semaphore [places=2]".
 std::string name_with_options(const row& r);
-
-// `implementation` without the options.
-std::string implementation_summary(const row& r);
 
 // Sets the `shown_name` of each row. Different clients that share a name are told apart by their
 // paths.

@@ -13,7 +13,7 @@ inline row measured_row() {
   r.run = "first";
   r.lock = "redis/lua";
   r.topology = "redis";
-  r.implementation = "two scripts";
+  r.implementation.summary = "two scripts";
   r.scenario = "contended";
   r["success_rate"] = {0.9998};
   r["tps"] = {1234.4};

@@ -168,7 +168,7 @@ class metrics_layout {
     const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
     add_text("cluster mode", 2, [](const row& r) { return or_dash(r.topology); });
     add_text(
-        "implementation", 1, [](const row& r) { return or_dash(implementation_summary(r)); },
+        "implementation", 1, [](const row& r) { return or_dash(r.implementation.summary); },
         on_terminal | medium::markdown);
     add_text(
         "scenario", 0, [this](const row& r) { return scenario_text(r, in_); }, medium::markdown);

@@ -83,7 +83,7 @@ record setup_fields(const row& r) {
 record csv_fields(const row& r) {
   record fields{{"lock", r.lock},
                 {"topology", r.topology},
-                {"implementation", r.implementation},
+                {"implementation", r.implementation.text()},
                 {"scenario", r.scenario}};
   for (const figure& f : figures()) {
     if (!f.csv.empty()) fields.emplace_back(f.csv, value_json(f, r[f.name]));

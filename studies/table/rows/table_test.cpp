@@ -80,7 +80,7 @@ TEST(table, markdown) {
 // A bar in a name does not end its cell.
 TEST(table, markdown_escapes_bars) {
   row r = measured_row();
-  r.implementation = "a|b";
+  r.implementation.summary = "a|b";
   EXPECT_THAT(table_markdown({r}), HasSubstr("| a\\|b |"));
 }
 
@@ -97,7 +97,7 @@ TEST(table, in_chinese) {
 TEST(table, overview) {
   row other = measured_row();
   other.topology = "redis-cluster";
-  other.implementation += " [release=del]";
+  other.implementation.options = {{"release", "del"}};
   other["tps"] = {200};
   const auto lines = lines_of(
       sheet_markdown({.sections = {tps_by_topology({measured_row(), other}, language::english)}}));
@@ -121,7 +121,7 @@ TEST(table, by_backend) {
 // Numbers as numbers, quotes where a comma needs them, empty if unknown.
 TEST(table, csv) {
   row quoted = bound_row();
-  quoted.implementation = "the \"first\", and best";
+  quoted.implementation.summary = "the \"first\", and best";
   const auto lines = lines_of(table_csv({measured_row(), quoted, killed_row()}));
   ASSERT_EQ(lines.size(), 4U);
   EXPECT_EQ(lines[0],
