@@ -104,7 +104,8 @@ exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, con
       key_count_(key_count),
       name_of_(std::move(name_of)),
       failures_(*link_),
-      on_error_(who.on_error) {
+      on_error_(who.on_error),
+      on_no_reply_(who.on_no_reply) {
   if (runs_cycles) {
     cycles_ = std::make_unique<exec_cycles>(l, *link_, failures_, last_id_, who.clients, name_of_);
   }
@@ -141,7 +142,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   if (op == operation::acquire && (client.overdue > 0 || client.late_key)) {
     const bool caught_up = co_await wait_for_overdue_calls(r);
     if (!caught_up) {
-      on_error_(no_external_reply);
+      on_no_reply_();
       co_return doubt::deadline;
     }
   }
@@ -160,7 +161,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
       co_return doubt::connection_lost;
     }
     add_overdue(id, {r, asked, op == operation::acquire});
-    on_error_(no_external_reply);
+    on_no_reply_();
     co_return doubt::deadline;
   }
   if (said->reconnects) sent_.reconnects = *said->reconnects;

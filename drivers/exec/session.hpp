@@ -76,6 +76,7 @@ class exec_session final : public external_session {
   bool waits_forever_ = false;
   traffic sent_;
   const std::function<void(std::string_view)> on_error_;
+  const std::function<void()> on_no_reply_;
   std::deque<client_state> clients_;
   std::unordered_map<std::uint64_t, overdue_call> overdue_;  // by id
 };

@@ -40,10 +40,14 @@ task<void> acquire_after_late_grant(loop& l, bool caller_releases) {
   auto child = std::make_unique<link>(l, command, "test", std::vector<std::string>{});
   std::string hello = "{}\n";
   co_await child->greet(std::move(hello), 60s);
-  exec_session s(l, std::move(child), false, {.id = "i0", .clients = 2}, 1);
+  int missed_replies = 0;
+  instance who{.id = "i0", .clients = 2};
+  who.on_no_reply = [&missed_replies] { ++missed_replies; };
+  exec_session s(l, std::move(child), false, who, 1);
   request r{.deadline = l.now()};
   const auto first = co_await s.acquire(r);
   EXPECT_TRUE(first.in_doubt());
+  EXPECT_EQ(missed_replies, 1);
   if (caller_releases) {
     const auto released = co_await s.release(r);
     EXPECT_TRUE(released.in_doubt());

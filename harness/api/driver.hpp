@@ -231,7 +231,9 @@ struct instance {
   // doubt, and of each lost session: the server's error or the socket's. The harness counts equal
   // texts, so they contain no key, owner or other value that varies by call, and no password.
   std::function<void(std::string_view text)> on_error = [](std::string_view) {};
-  // The same for each statement that the server rejects because of a concurrent transaction.
+  // Called instead of on_error if an external client does not reply to a call in time.
+  std::function<void()> on_no_reply = [] {};
+  // Like on_error, for each statement that the server rejects because of a concurrent transaction.
   std::function<void(std::string_view text)> on_conflict = [](std::string_view) {};
   // For a session that chooses a node for each request, and whose requests never wait for a key.
   // Called on its loop when a request to that node ("HOST:PORT") ends. May be null.

@@ -24,7 +24,7 @@ std::string printable_error(std::string_view raw) {
 
 }  // namespace
 
-void error_counts::add(std::string_view text, std::uint64_t count, bool from_driver) {
+void error_counts::add(std::string_view text, std::uint64_t count, error_origin origin) {
   std::string line = printable_error(text);
   auto at = std::ranges::find(texts, line, &entry::text);
   if (at == texts.end()) {
@@ -32,14 +32,15 @@ void error_counts::add(std::string_view text, std::uint64_t count, bool from_dri
       unlisted += texts.back().count;
       texts.pop_back();
     }
-    at = texts.insert(texts.end(), {std::move(line), 0, from_driver});
+    at = texts.insert(texts.end(), {std::move(line), 0, origin});
   }
+  if (origin == error_origin::no_reply) at->origin = origin;  // a driver may use the same text
   at->count += count;
   for (; at != texts.begin() && (at - 1)->count < at->count; --at) std::iter_swap(at - 1, at);
 }
 
 void error_counts::merge(const error_counts& other) {
-  for (const entry& e : other.texts) add(e.text, e.count, e.from_driver);
+  for (const entry& e : other.texts) add(e.text, e.count, e.origin);
   unlisted += other.unlisted;
   failed_renewals += other.failed_renewals;
   failed_ns += other.failed_ns;
@@ -48,7 +49,7 @@ void error_counts::merge(const error_counts& other) {
 
 void error_counts::redact(const std::vector<std::string>& secrets) {
   for (const entry& e : std::exchange(texts, {})) {
-    add(e.from_driver ? without_secrets(e.text, secrets) : e.text, e.count, e.from_driver);
+    add(e.from_driver() ? without_secrets(e.text, secrets) : e.text, e.count, e.origin);
   }
 }
 

@@ -8,6 +8,13 @@
 
 namespace lockmark::run {
 
+// The participants' records contain these numbers.
+enum class error_origin : std::uint8_t {
+  outcome,   // the driver gave no cause, and the text names the outcome
+  driver,    // the text is the driver's
+  no_reply,  // an external client did not reply in time
+};
+
 struct error_counts {
   static constexpr std::size_t max_texts = 16;
   static constexpr std::size_t max_text_bytes = 300;
@@ -15,7 +22,9 @@ struct error_counts {
   struct entry {
     std::string text;
     std::uint64_t count = 0;
-    bool from_driver = true;  // false: the driver gave no cause, and the text names the outcome
+    error_origin origin = error_origin::driver;
+
+    bool from_driver() const { return origin != error_origin::outcome; }
   };
 
   std::vector<entry> texts;           // the most common first
@@ -27,7 +36,8 @@ struct error_counts {
 
   // Stores the text as one line of limited length, without the passwords of URLs. If there is no
   // room, it replaces the rarest text.
-  void add(std::string_view text, std::uint64_t count = 1, bool from_driver = true);
+  void add(std::string_view text, std::uint64_t count = 1,
+           error_origin origin = error_origin::driver);
   void merge(const error_counts& other);
   void redact(const std::vector<std::string>& secrets);
   std::uint64_t total() const;

@@ -245,9 +245,9 @@ class recorder {
   void count_scheduled() { ++current_->scheduled; }
   interval& current() { return *current_; }
   error_counts& errors() { return current_->errors; }
-  void driver_error(std::string_view text) {
+  void driver_error(std::string_view text, error_origin origin = error_origin::driver) {
     ++driver_errors_;
-    errors().add(text);
+    errors().add(text, 1, origin);
   }
   std::uint64_t driver_errors() const { return driver_errors_; }
 

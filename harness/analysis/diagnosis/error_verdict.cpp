@@ -7,7 +7,6 @@
 
 #include "harness/analysis/diagnosis/excuses.hpp"
 #include "harness/analysis/diagnosis/failure_causes.hpp"
-#include "harness/api/external_session.hpp"
 #include "harness/base/messages/catalog_validity.hpp"
 
 namespace lockmark::run {
@@ -89,9 +88,9 @@ void apply_error_verdict(result& r) {
   if (r.how == ending::server_lost && cause != texts.end() && !r.why.contains(cause->text)) {
     if (client_hangs(r)) {
       r.why = "the lock client hangs, although its server still replies";
-    } else if (cause->text == no_external_reply && r.server_replied == false) {
+    } else if (cause->origin == error_origin::no_reply && r.server_replied == false) {
       r.why = fmt::format("{}, and {}", cause->text, r.why);
-    } else if (cause->text == no_external_reply) {
+    } else if (cause->origin == error_origin::no_reply) {
       r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
     } else if (r.server_replied == true) {
       r.why =

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "harness/analysis/diagnosis/wait_analysis.hpp"
-#include "harness/api/external_session.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_bottleneck.hpp"
 #include "harness/base/strings.hpp"
@@ -44,7 +43,7 @@ std::string connections_text(const result& r) {
 bool has_hung(const result& r) {
   const auto& texts = r.totals.errors.texts;
   const bool had_no_reply =
-      std::ranges::contains(texts, no_external_reply, &error_counts::entry::text);
+      std::ranges::contains(texts, error_origin::no_reply, &error_counts::entry::origin);
   return r.totals.errors.hung_clients > 0 || (r.how == ending::server_lost && had_no_reply);
 }
 

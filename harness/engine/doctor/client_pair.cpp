@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "harness/api/external_session.hpp"
+
 namespace lockmark::doctor {
 
 client_pair::client_pair(loop& l, driver& lock, instance model)
@@ -15,6 +17,7 @@ task<void> client_pair::open(std::uint32_t which, time_point deadline) {
   who.id = fmt::format("{}i{}", model_.id, who.number);
   if (which > 0) who.clients = 1;
   who.on_error = [this](std::string_view text) { last_error_ = text; };
+  who.on_no_reply = [this] { last_error_ = no_external_reply; };
   sessions_.at(which) = co_await driver_.open(loop_, std::move(who), deadline);
 }
 

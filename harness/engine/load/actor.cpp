@@ -302,7 +302,7 @@ bool actor::count_error(std::string_view call, const outcome<nothing>& answer) {
                            : answer.why_in_doubt() == doubt::deadline
                                ? " in doubt: no reply in time"
                                : " in doubt: connection lost";
-  stage_.recorder.errors().add(std::string(call) + what, 1, false);
+  stage_.recorder.errors().add(std::string(call) + what, 1, error_origin::outcome);
   return true;
 }
 

@@ -204,7 +204,7 @@ void cycle_replay::end_overdue_calls() {
     if (c.at == step::overdue) c.who->count_failed_time(std::exchange(c.lost_until, now_));
     const bool is_in_call = c.at == step::acquiring || c.at == step::releasing;
     if (!is_in_call || now_ < c.in_doubt_from) continue;
-    stage_.recorder.driver_error(no_external_reply);
+    stage_.recorder.driver_error(no_external_reply, error_origin::no_reply);
     if (c.at == step::acquiring) {
       c.who->answered(doubt::deadline);
     } else {

@@ -326,6 +326,7 @@ task<void> worker::open_session(std::size_t n) {
     gauges::add(gauges_.connected, 1);
   };
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
+  who.on_no_reply = [this] { recorder_.driver_error(no_external_reply, error_origin::no_reply); };
   who.on_request = std::bind_front(&worker::record_request, this);
   if (setup_.job.writes() && setup_.resource == nullptr) count_conflicts(who, recorder_);
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);

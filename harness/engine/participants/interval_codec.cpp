@@ -128,7 +128,7 @@ void pass(interval_encoder& out, const error_counts& errors) {
   for (const error_counts::entry& e : errors.texts) {
     out.text(e.text);
     out.number(e.count);
-    out.number(e.from_driver ? 1 : 0);
+    out.number(static_cast<std::uint64_t>(e.origin));
   }
 }
 
@@ -137,7 +137,7 @@ void pass(interval_decoder& in, error_counts& errors) {
   for (std::uint64_t n = in.number(); n > 0; --n) {
     const std::string_view cause = in.text();
     const std::uint64_t count = in.number();
-    errors.add(cause, count, in.number() != 0);
+    errors.add(cause, count, static_cast<error_origin>(in.number()));
   }
 }
 

@@ -5,7 +5,9 @@
 
 #include "drivers/memory/memory.hpp"
 #include "harness/analysis/diagnosis/error_verdict.hpp"
+#include "harness/analysis/diagnosis/failure_causes.hpp"
 #include "harness/analysis/diagnosis/progress_rules.hpp"
+#include "harness/api/external_session.hpp"
 #include "harness/engine/participants/interval_codec.hpp"
 #include "harness/engine/run/run_job.hpp"
 #include "harness/engine/run/testing/test_passing.hpp"
@@ -354,6 +356,34 @@ TEST(error_counts, stay_bounded_and_survive_encoding) {
   EXPECT_EQ(received.errors.texts.at(0).text, "late but common");
   EXPECT_EQ(received.errors.texts.at(0).count, 5U);
   EXPECT_THROW(decode(bytes.substr(0, bytes.size() - 9), received), std::runtime_error);
+}
+
+// A run that lost its server, with these errors from one participant.
+result lost_after(std::initializer_list<error_origin> origins) {
+  interval sent;
+  for (const error_origin origin : origins) sent.errors.add(no_external_reply, 1, origin);
+  interval received;
+  decode(encode(sent), received);
+  result r;
+  r.how = ending::server_lost;
+  r.why = "the server is silent";
+  r.totals.errors.merge(received.errors);
+  r.totals.errors.redact({"secret"});
+  apply_error_verdict(r);
+  return r;
+}
+
+TEST(error_counts, show_a_hang_by_their_origin_and_not_by_their_text) {
+  const result thrown = lost_after({error_origin::driver});
+  EXPECT_FALSE(has_hung(thrown));
+  EXPECT_EQ(thrown.why,
+            "the server is silent; most common error: the lock client did not reply in time");
+  for (const result& r : {lost_after({error_origin::no_reply}),
+                          lost_after({error_origin::driver, error_origin::no_reply}),
+                          lost_after({error_origin::no_reply, error_origin::driver})}) {
+    EXPECT_TRUE(has_hung(r));
+    EXPECT_EQ(r.why, "the lock client did not reply in time: it hangs, or the server is silent");
+  }
 }
 
 }  // namespace
