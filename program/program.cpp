@@ -315,7 +315,8 @@ int run_program(int argc, char** argv, const context* instead) {
     const bool was_interrupted =
         interrupts_so_far() > 0 && dynamic_cast<const no_server*>(&e) != nullptr;
     if (was_interrupted) return 3;
-    return verdicts::conclude(verdicts::ledger_of_error(e.what())).exit_status();
+    const auto failed = verdicts::ledger_of_error(e.what(), verdicts::kind_of_error(e));
+    return verdicts::conclude(failed).exit_status();
   }
 }
 

@@ -45,8 +45,8 @@ bool uses_agents(const agent_options& asked) {
 
 report::output with_failures(report::output result, const std::vector<failed_run>& failures) {
   for (const failed_run& f : failures) {
-    result.cases.push_back(report::unmeasured(f.scenario, f.row, f.why));
-    result.obligations.add(verdicts::ledger_of_error(f.why), f.row);
+    result.cases.push_back(report::unmeasured(f.scenario, f.row, f.why, f.refutes));
+    result.obligations.add(verdicts::ledger_of_error(f.why, f.refutes), f.row);
   }
   return result;
 }
@@ -75,13 +75,14 @@ int runner::conduct(const std::string& suite, const std::string& name,
     const bool was_interrupted =
         dynamic_cast<const interrupted_error*>(&e) != nullptr ||
         (is_interrupted() && dynamic_cast<const no_server*>(&e) != nullptr);
-    const verdicts::ledger obligations = ledger_.after_error(error, was_interrupted);
+    const verdicts::kind of = verdicts::kind_of_error(e);
+    const verdicts::ledger obligations = ledger_.after_error(error, of, was_interrupted);
     save_error(obligations);
     metrics_.show_error();
     metrics_.show_verdict(verdicts::conclude(obligations));
     metrics_.finish(false);
     if (junit_) {
-      cases_.push_back(report::unmeasured(suite, name, error));
+      cases_.push_back(report::unmeasured(suite, name, error, of));
       junit_.write(report::junit_xml(with_junit_names(cases_, given_.saved)));
     }
     throw;
@@ -392,7 +393,7 @@ std::optional<report::recorded_run> runner::run_isolated(
     }
     run = std::move(done.written);
   } catch (const std::runtime_error& failure) {
-    fail(plan, failure.what());
+    fail(plan, failure.what(), verdicts::kind_of_error(failure));
   }
   stop_servers();
   last_run_ended_ = now();
@@ -403,7 +404,8 @@ bool runner::prints_result_beside_messages() const {
   return page_format(given_.output.format) == "text" && share_destination(stdout, stderr);
 }
 
-void runner::fail(const planned_run& plan, const std::string& why, bool is_in_result) {
+void runner::fail(const planned_run& plan, const std::string& why, verdicts::kind of,
+                  bool is_in_result) {
   const std::string reason = without_logins(why);
   std::vector<failed_run>& failures = folder_.index().failures;
   clear_progress();
@@ -411,8 +413,8 @@ void runner::fail(const planned_run& plan, const std::string& why, bool is_in_re
   if (!is_in_result && (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0)) {
     print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
-  metrics_.add_unmeasured(plan.row, plan.scenario, reason);
-  failures.push_back({plan.row, plan.scenario, reason});
+  metrics_.add_unmeasured(plan.row, plan.scenario, reason, of);
+  failures.push_back({plan.row, plan.scenario, reason, of});
 }
 
 // --out shows an earlier result only until this command's load begins, because this command may be

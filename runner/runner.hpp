@@ -96,7 +96,8 @@ class runner {
                                                    const std::vector<gate::threshold>& limits = {});
   // Records and prints that a run could not be made. The command can continue with other runs.
   // It prints nothing if `is_in_result`.
-  void fail(const planned_run& plan, const std::string& why, bool is_in_result = false);
+  void fail(const planned_run& plan, const std::string& why, verdicts::kind of,
+            bool is_in_result = false);
   // Whether the result is text that will follow the messages, so that an error needs only one of
   // the two places.
   bool prints_result_beside_messages() const;

@@ -19,6 +19,11 @@ struct usage_error : std::runtime_error {
             fmt::format(sentence, std::forward<First>(first), std::forward<Others>(others)...)) {}
 };
 
+// The client's code differs between machines or runs, which makes the result invalid.
+struct other_code_error : usage_error {
+  using usage_error::usage_error;
+};
+
 // A job was refused because its clients exceed a limit.
 struct too_many_clients : usage_error {
   too_many_clients(const std::string& sentence, bool of_this_machine)

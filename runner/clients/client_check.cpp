@@ -48,7 +48,7 @@ void check_agent_code(const exec::client_choice& choice, const client_code& expe
   const std::string why =
       found ? code_differences(found->code, "on this agent", expected, "on the coordinator")
             : "its program is not installed on this agent";
-  throw usage_error(
+  throw other_code_error(
       "{}{} is not the same as on the coordinator: {}. Install the same code on every machine, "
       "and pin the versions of its dependencies",
       verdicts::other_code_mark, report::terminal_text(expected.name), why);

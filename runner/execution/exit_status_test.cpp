@@ -8,6 +8,7 @@
 #include "harness/analysis/saving/result_json.hpp"
 #include "harness/output/rows/row.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/runner.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -78,6 +79,15 @@ TEST(exit_status, is_3_where_nothing_is_concluded) {
   r = held();
   r.verdict.valid = false;
   EXPECT_EQ(exit_status(r), 3);
+}
+
+TEST(exit_status, of_a_run_that_could_not_be_made_does_not_depend_on_the_text) {
+  const auto status_after = [](verdicts::kind of) {
+    const failed_run failed{"row", "scenario", "INVALID, different code: x.py", of};
+    return verdicts::conclude(with_failures({}, {failed}).obligations).exit_status();
+  };
+  EXPECT_EQ(status_after(verdicts::kind::completed), 2);
+  EXPECT_EQ(status_after(verdicts::kind::same_code), 3);
 }
 
 // A grant to a second holder shows up in several checks, and is counted once; lost updates of

@@ -82,9 +82,9 @@ void prometheus_export::mark_as_bound(const std::string& row) {
 }
 
 void prometheus_export::add_unmeasured(const std::string& row, const std::string& scenario,
-                                       const std::string& why) {
+                                       const std::string& why, verdicts::kind of) {
   if (!results_) return;
-  results_->add_row(row, scenario, why);
+  results_->add_row(row, scenario, why, of);
   export_results();
 }
 

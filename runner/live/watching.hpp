@@ -40,7 +40,8 @@ class prometheus_export {
                const run::result* measured = nullptr);
   // For a row whose runs do not show that it is a bound. Holds until its next run.
   void mark_as_bound(const std::string& row);
-  void add_unmeasured(const std::string& row, const std::string& scenario, const std::string& why);
+  void add_unmeasured(const std::string& row, const std::string& scenario, const std::string& why,
+                      verdicts::kind of);
   void show_verdict(verdicts::verdict v);
   void show_conclusion(const report::output& so_far);
 

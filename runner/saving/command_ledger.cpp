@@ -67,8 +67,8 @@ void command_ledger::begin() {
   save(so_far({}).obligations);
 }
 
-void command_ledger::note_error(const std::string& why) {
-  own_.add(verdicts::ledger_of_error(why));
+void command_ledger::note_error(const std::string& why, verdicts::kind of) {
+  own_.add(verdicts::ledger_of_error(why, of));
 }
 
 report::output command_ledger::so_far(report::output result) const {
@@ -87,9 +87,10 @@ report::output command_ledger::ended(report::output result, bool was_interrupted
   return result;
 }
 
-verdicts::ledger command_ledger::after_error(const std::string& error, bool was_interrupted) const {
+verdicts::ledger command_ledger::after_error(const std::string& error, verdicts::kind of,
+                                             bool was_interrupted) const {
   report::output nothing;
-  if (!was_interrupted) nothing.obligations = verdicts::ledger_of_error(error);
+  if (!was_interrupted) nothing.obligations = verdicts::ledger_of_error(error, of);
   return ended(std::move(nothing), was_interrupted).obligations;
 }
 

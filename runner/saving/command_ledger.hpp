@@ -24,13 +24,14 @@ class command_ledger {
   // From now on, the folder has results of this command.
   void note_load() { has_load_ = true; }
   // Something that belongs to no row went wrong, such as writing a file.
-  void note_error(const std::string& why);
+  void note_error(const std::string& why, verdicts::kind of = verdicts::kind::completed);
 
   // The result with the obligations of the command: while it runs, and once it has ended.
   report::output so_far(report::output result) const;
   report::output ended(report::output result, bool was_interrupted) const;
   // The obligations of a command that has ended with this error.
-  verdicts::ledger after_error(const std::string& error, bool was_interrupted) const;
+  verdicts::ledger after_error(const std::string& error, verdicts::kind of,
+                               bool was_interrupted) const;
 
   // Does nothing before begin(). Returns false if the file cannot be written.
   bool save(const verdicts::ledger& obligations) const;

@@ -218,7 +218,7 @@ void result_folder::record_client(const client_code& code, const std::string& bu
       clients_.try_emplace({code.name, build}, first_client{code, false}).first->second;
   if (first.code.fingerprint == code.fingerprint) return;
   if (first.is_resumed) refuse_resumed_client(code, first.code);
-  throw usage_error(
+  throw other_code_error(
       "{}the client {} has changed during this command ({}); start again, and leave its files "
       "unchanged until the command ends",
       verdicts::other_code_mark, printable(code.name),

@@ -51,6 +51,7 @@ result_index parse_index(std::string_view text, const std::string& file) {
     throw usage_error("{}: is damaged, or was not written by lockmark", file);
   }
   for (const indexed_run& entry : index.runs) checked_run_name(entry.run, file);
+  for (failed_run& f : index.failures) f.refutes = verdicts::kind_of_stored_error(f.why);
   if (!index.folder.empty()) checked_run_name(index.folder, file);
   if (index.exit_status < 0 || index.exit_status > 3) index.exit_status.reset();
   if (!index.details.is_object()) index.details = index_json::object();

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/analysis/verdict/ledger.hpp"
 #include "harness/base/fields.hpp"
 
 namespace lockmark::cli {
@@ -29,6 +30,7 @@ struct failed_run {
   std::string row;
   std::string scenario;
   std::string why;
+  verdicts::kind refutes = verdicts::kind::completed;  // not saved
   LOCKMARK_FIELDS(row, scenario, why)
 
   bool operator==(const failed_run&) const = default;

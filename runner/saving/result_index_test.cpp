@@ -42,6 +42,13 @@ TEST(result_index_file, reads_back_what_was_saved_and_refuses_a_truncated_file) 
   }
 }
 
+TEST(result_index_file, keeps_the_kind_of_a_failure) {
+  result_index index;
+  index.failures = {{"a", "s", "on b: INVALID, different code: x.py", verdicts::kind::same_code},
+                    {"b", "s", "no server", verdicts::kind::completed}};
+  EXPECT_EQ(parse_index(index_text(index), "index").failures, index.failures);
+}
+
 TEST(result_index_file, cannot_name_a_run_outside_its_folder) {
   for (const char* name : {"", "..", "../other", "/etc"}) {
     result_index index;

@@ -285,7 +285,8 @@ class capacity_command_run {
       const auto a = capacity::answer_to(found);
       const bool has_result = found.search.conclusion || (a && a->is == capacity::verdict::no);
       if (rows_.size() == 1 && !has_result) throw;
-      end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
+      const auto failed = verdicts::ledger_of_error(error.what(), verdicts::kind_of_error(error));
+      end_early(error, verdicts::conclude(failed).exit_status());
     }
     if (const auto why = capacity::why_unconfirmed(found); why && why->cause == "floor") {
       print_unless_in_summary(

@@ -85,6 +85,7 @@ table_record table_in_index(const saved_table& saved, const std::filesystem::pat
     recorded_row& row = table.rows.emplace_back(
         recorded_row{s.name, s.lock, s.client_file, read_implementation(s.implementation, s.lock),
                      s.safety_class, s.scenario, s.target, s.sweep_value, s.failure});
+    row.refutes = verdicts::kind_of_stored_error(row.failure);
     for (const std::string& name : s.runs) row.add(row.runs.size(), run_named(name, file));
     for (const std::string& name : s.trials) row.add_trial(run_named(name, file));
   }
@@ -120,6 +121,7 @@ recorded_row row_in_table_json(const exported_row& s, table_record& table) {
     row.failure = s.reasons.empty() ? "unknown" : s.reasons.back();
     constexpr std::string_view label = "not measured: ";
     if (row.failure.starts_with(label)) row.failure.erase(0, label.size());
+    row.refutes = verdicts::kind_of_stored_error(row.failure);
   }
   return row;
 }

@@ -126,7 +126,7 @@ int table_maker::make() {
     const auto has_runs = [](const recorded_row& row) { return !row.runs.empty(); };
     if (std::ranges::none_of(table_.rows, has_runs)) throw;
     const std::string error = without_logins(e.what());
-    runner_.ledger().note_error(error);
+    runner_.ledger().note_error(error, verdicts::kind_of_error(e));
     runner_.clear_progress();
     if (!runner_.prints_result_beside_messages()) print_message("lockmark: " + error);
   }
@@ -361,7 +361,7 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
   } catch (const usage_error& failure) {
     // A job that cannot run on this target. On the very first row, it is a usage error.
     if (runs_begun_ == 1 && given_.layout() != report::layout::overview) throw;
-    fail(row, failure.what());
+    fail(row, failure.what(), verdicts::kind_of_error(failure));
   }
   return true;
 }
@@ -379,9 +379,10 @@ std::optional<double> table_maker::capacity_of(const active_row& row) const {
   return std::nullopt;
 }
 
-void table_maker::fail(active_row& row, const std::string& why) {
+void table_maker::fail(active_row& row, const std::string& why, verdicts::kind of) {
   row.record->failure = without_logins(why);
-  runner_.fail({.row = row.record->name(), .scenario = row.of.title(), .job = {}}, why,
+  row.record->refutes = of;
+  runner_.fail({.row = row.record->name(), .scenario = row.of.title(), .job = {}}, why, of,
                runner_.prints_result_beside_messages());
 }
 

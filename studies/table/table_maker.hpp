@@ -57,7 +57,7 @@ class table_maker {
   std::optional<double> capacity_of(const active_row& row) const;
   std::vector<std::string> time_limit() const;
   void log_if_done(const active_row& row);
-  void fail(active_row& row, const std::string& why);
+  void fail(active_row& row, const std::string& why, verdicts::kind of = verdicts::kind::completed);
   void save(bool has_ended);
   int finish();
 

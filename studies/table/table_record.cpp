@@ -196,7 +196,7 @@ report::row table_record::merged(const recorded_row& of) const {
   }
   if (!of.failure.empty()) {
     r.reasons.push_back(msg<"table_unmeasured">(of.failure));
-    r.add_obligations(verdicts::ledger_of_error(of.failure));
+    r.add_obligations(verdicts::ledger_of_error(of.failure, of.refutes));
   }
   r = with_backend_labels(std::move(r));
   if (!of.sweep_value.empty()) {
@@ -254,8 +254,9 @@ report::output table_record::output(language in, bool wide) const {
     std::vector<report::test_case> cases = row.cases;
     if (!row.failure.empty()) {
       // A row keeps its name if it cannot be measured, so that CI can match it with earlier ones.
-      cases.push_back(report::unmeasured(
-          row.scenario, report::name_with_options(r) + " on " + r.topology, row.failure));
+      cases.push_back(report::unmeasured(row.scenario,
+                                         report::name_with_options(r) + " on " + r.topology,
+                                         row.failure, row.refutes));
     }
     report::test_case& c =
         result.cases.emplace_back(*std::ranges::min_element(cases, {}, &report::test_case::grade));

@@ -28,8 +28,9 @@ struct recorded_row {
   std::string scenario;
   std::string target;  // the name shown as the topology
   std::string sweep_value;
-  std::string failure{};                        // why it could not be measured
-  std::map<std::uint64_t, report::row> runs{};  // by repetition
+  std::string failure{};                               // why it could not be measured
+  verdicts::kind refutes = verdicts::kind::completed;  // if there is a failure
+  std::map<std::uint64_t, report::row> runs{};         // by repetition
   std::vector<report::test_case> cases{};
   std::map<std::uint64_t, report::row> trials{};  // of the search for the peak, by their clients
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <ranges>
 
+#include "harness/base/errors.hpp"
+
 namespace lockmark::verdicts {
 namespace {
 
@@ -72,10 +74,14 @@ const obligation* ledger::find(kind of, state is) const {
   return nullptr;
 }
 
-ledger ledger_of_error(const std::string& error) {
-  const bool is_other_code = error.contains(other_code_mark);
+kind kind_of_error(const std::exception& error) {
+  const bool is_other_code = dynamic_cast<const other_code_error*>(&error) != nullptr;
+  return is_other_code ? kind::same_code : kind::completed;
+}
+
+ledger ledger_of_error(const std::string& error, kind of) {
   ledger failed;
-  failed.refute(is_other_code ? kind::same_code : kind::completed, error, "unmeasured");
+  failed.refute(of, error, "unmeasured");
   return failed;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <map>
 #include <string>
 #include <string_view>
@@ -90,11 +91,16 @@ class ledger {
   std::map<std::pair<kind, std::string>, obligation> all_;
 };
 
-// An error about different client code has this mark, which survives the way from an agent or from
-// a side of a gate.
+// The kind of obligation that an error refutes.
+kind kind_of_error(const std::exception& error);
+
+// In the text of every other_code_error, for the readers of files that store only the text.
 inline constexpr std::string_view other_code_mark = "INVALID, different code: ";
+inline kind kind_of_stored_error(std::string_view text) {
+  return text.contains(other_code_mark) ? kind::same_code : kind::completed;
+}
 
 // The ledger of something that could not be measured because of this error.
-ledger ledger_of_error(const std::string& error);
+ledger ledger_of_error(const std::string& error, kind of = kind::completed);
 
 }  // namespace lockmark::verdicts

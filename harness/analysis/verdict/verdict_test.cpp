@@ -6,6 +6,7 @@
 
 #include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/analysis/verdict/saved.hpp"
+#include "harness/base/errors.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
 
 namespace lockmark::verdicts {
@@ -116,7 +117,12 @@ TEST(ledger, an_obligation_of_a_later_version_cannot_pass) {
 
 TEST(ledger, different_code_is_invalid_and_not_an_error) {
   EXPECT_EQ(conclude(ledger_of_error("no server")).exit_status(), 2);
-  EXPECT_EQ(conclude(ledger_of_error("on b: INVALID, different code: x.py")).exit_status(), 3);
+  const auto status_after = [](const std::exception& e) {
+    return conclude(ledger_of_error(e.what(), kind_of_error(e))).exit_status();
+  };
+  EXPECT_EQ(status_after(other_code_error("on b: INVALID, different code: x.py")), 3);
+  EXPECT_EQ(status_after(other_code_error("any text")), 3);
+  EXPECT_EQ(status_after(usage_error("cannot read 'INVALID, different code: x.py'")), 2);
 }
 
 TEST(reservations, about_the_lock_come_before_those_about_the_job) {

@@ -46,6 +46,9 @@ wire::Failure as_failure(const std::exception_ptr& why) {
   wire::Failure f;
   try {
     std::rethrow_exception(why);
+  } catch (const other_code_error& e) {
+    f.set_kind(wire::Failure::OTHER_CODE);
+    f.set_sentence(e.what());
   } catch (const usage_error& e) {
     f.set_kind(wire::Failure::USAGE);
     f.set_sentence(e.what());

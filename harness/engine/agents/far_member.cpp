@@ -14,6 +14,7 @@ std::exception_ptr as_exception(const wire::Failure& f, const std::string& machi
   const std::string message = fmt::format("{}: {}", machine, f.sentence());
   switch (f.kind()) {
     case wire::Failure::USAGE: return std::make_exception_ptr(usage_error(message));
+    case wire::Failure::OTHER_CODE: return std::make_exception_ptr(other_code_error(message));
     case wire::Failure::NO_SERVER: return std::make_exception_ptr(no_server(message));
     default: return std::make_exception_ptr(std::runtime_error(message));
   }

@@ -178,5 +178,10 @@ TEST(run_id, matches_only_generated_ids) {
   }
 }
 
+TEST(extended_error, is_still_about_different_code) {
+  const auto error = std::make_exception_ptr(other_code_error("x.py differs"));
+  EXPECT_THROW(rethrow_with(error, "2 of 4 clients had connected"), other_code_error);
+}
+
 }  // namespace
 }  // namespace lockmark::housekeeping

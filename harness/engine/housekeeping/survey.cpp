@@ -86,6 +86,8 @@ void rethrow_with(const std::exception_ptr& why, const std::string& more) {
     std::rethrow_exception(why);
   } catch (const no_server& e) {
     throw no_server(extended(e));
+  } catch (const other_code_error& e) {
+    throw other_code_error(extended(e));
   } catch (const usage_error& e) {
     throw usage_error(extended(e));
   } catch (const std::exception& e) {

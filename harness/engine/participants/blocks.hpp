@@ -23,7 +23,7 @@ struct alignas(64) common_block {
 };
 
 enum class standing : std::uint8_t { starting, ready, quiet, ended, failed };
-enum class failure_kind : std::uint8_t { usage, no_server, other };
+enum class failure_kind : std::uint8_t { usage, other_code, no_server, other };
 
 // Written by its participant, except for the reader's positions; followed by the room for events
 // and for records.

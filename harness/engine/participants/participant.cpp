@@ -38,6 +38,8 @@ void tell(participant_block& own, failure_kind kind, std::string_view sentence) 
 void tell(participant_block& own, const std::exception_ptr& why) {
   try {
     std::rethrow_exception(why);
+  } catch (const other_code_error& e) {
+    tell(own, failure_kind::other_code, e.what());
   } catch (const usage_error& e) {
     tell(own, failure_kind::usage, e.what());
   } catch (const no_server& e) {

@@ -151,6 +151,7 @@ std::exception_ptr remote::failure() const {
   const std::string sentence = block().sentence.data();
   switch (block().failure) {
     case failure_kind::usage: return std::make_exception_ptr(usage_error(sentence));
+    case failure_kind::other_code: return std::make_exception_ptr(other_code_error(sentence));
     case failure_kind::no_server: return std::make_exception_ptr(no_server(sentence));
     case failure_kind::other: break;
   }

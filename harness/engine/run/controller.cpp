@@ -155,6 +155,7 @@ task<void> run_controller::conduct(result& r) {
 
 task<std::exception_ptr> run_controller::run_block(result& r) {
   std::exception_ptr failure;
+  bool is_other_code = false;
   try {
     if (is_first_block_) {
       co_await begin(r);
@@ -166,13 +167,17 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     co_await measure(r);
   } catch (const std::exception& e) {
     failure = std::current_exception();
+    is_other_code = dynamic_cast<const other_code_error*>(&e) != nullptr;
     r.how = ending::failed;
     r.why = e.what();
   }
   if (load_began_) co_await drain(r);
   if (r.how == ending::failed) {
     const bool is_split = co_await blame_split(r);
-    if (is_split && failure) failure = std::make_exception_ptr(usage_error(r.why));
+    if (is_split && failure) {
+      failure = is_other_code ? std::make_exception_ptr(other_code_error(r.why))
+                              : std::make_exception_ptr(usage_error(r.why));
+    }
   }
   if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);

@@ -109,11 +109,12 @@ void number_repeated_names(std::vector<test_case>& cases) {
 
 }  // namespace
 
-test_case unmeasured(std::string scenario, std::string name, const std::string& why) {
+test_case unmeasured(std::string scenario, std::string name, const std::string& why,
+                     verdicts::kind of) {
   test_case c;
   c.scenario = std::move(scenario);
   c.name = std::move(name);
-  set_result(c, verdicts::conclude(verdicts::ledger_of_error(why)));
+  set_result(c, verdicts::conclude(verdicts::ledger_of_error(why, of)));
   return c;
 }
 

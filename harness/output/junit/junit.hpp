@@ -21,7 +21,8 @@ test_case test_case_of(const recorded_run& run);
 void set_headline(const row& r, test_case& c);
 
 // A run that was requested but could not be measured.
-test_case unmeasured(std::string scenario, std::string name, const std::string& why);
+test_case unmeasured(std::string scenario, std::string name, const std::string& why,
+                     verdicts::kind of = verdicts::kind::completed);
 
 // Well-formed whatever the names contain. Suites in the order of their first case. Cases of
 // different clients that share a name get the paths of those clients. Names that still

@@ -76,13 +76,13 @@ void command_results::mark_as_bound(const std::string& row_name) {
 }
 
 void command_results::add_row(const std::string& row_name, const std::string& scenario,
-                              const std::string& why) {
+                              const std::string& why, verdicts::kind of) {
   if (has_conclusion()) return;
   entry& row = rows_[row_name];
   row.row_name = row_name;
   row.sequence = ++sequence_;
   row.lacks_runs = true;
-  row.errors = verdicts::ledger_of_error(why);
+  row.errors = verdicts::ledger_of_error(why, of);
   row.values.add_obligations(row.errors);
   if (row.repeats.empty()) row.values.scenario = scenario;
 }

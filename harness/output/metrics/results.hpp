@@ -49,7 +49,8 @@ class command_results {
                run_details details = {});
   void mark_as_bound(const std::string& row_name);
   // A run of this row could not be made, so the row is exported as incomplete.
-  void add_row(const std::string& row_name, const std::string& scenario, const std::string& why);
+  void add_row(const std::string& row_name, const std::string& scenario, const std::string& why,
+               verdicts::kind of = verdicts::kind::completed);
   // The document for session::add_conclusion.
   void set_conclusion(nlohmann::ordered_json document) { conclusion_ = std::move(document); }
   void set_verdict(verdicts::verdict v) { verdict_ = std::move(v); }

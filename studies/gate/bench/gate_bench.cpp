@@ -451,6 +451,7 @@ gate::outcome gate_bench::measure() {
         spoiled_ = interrupted_text;
       } else if (session_ && session_->pairs() > 0) {
         spoiled_ = error_ = without_logins(e.what());
+        error_refutes_ = verdicts::kind_of_error(e);
       } else {
         throw;
       }
@@ -479,7 +480,7 @@ gate::outcome gate_bench::conclude(double took_s) const {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
-  if (error_) o.checks = verdicts::ledger_of_error(*error_);
+  if (error_) o.checks = verdicts::ledger_of_error(*error_, error_refutes_);
   add_checks(checks_, o);
   if (o.found.stored > 0 && o.found.stored < gate::least_stored) {
     o.found.notes.push_back(

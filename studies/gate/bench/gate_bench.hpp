@@ -113,6 +113,7 @@ class gate_bench {
   std::uint64_t unpaired_violations_ = 0;  // of the run that ended the session
   std::optional<std::string> spoiled_;
   std::optional<std::string> error_;
+  verdicts::kind error_refutes_ = verdicts::kind::completed;
   gate::candidate_checks checks_;
   std::vector<double> stored_medians_;  // by metric
   gate::baseline_pace baseline_pace_;

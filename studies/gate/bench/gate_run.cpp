@@ -238,10 +238,15 @@ report::recorded_run side_process::measure(std::uint64_t seed,
     const std::string sentence = last_error(said);
     const bool may_be_too_old =
         request_.side.program != this_lockmark && folder.empty() && !can_stay_running_;
-    throw run_failure(fmt::format(
+    const std::string why = fmt::format(
         "the {}'s run failed: {}{}", request_.side.name,
         sentence.empty() ? local::describe_status(status) : sentence,
-        may_be_too_old ? "\n  If with= names a lockmark before 1.0.0, upgrade it." : ""));
+        may_be_too_old ? "\n  If with= names a lockmark before 1.0.0, upgrade it." : "");
+    // An interrupted side has the same status, and only its log tells the two apart.
+    const bool is_other_code =
+        exit_code == 3 && verdicts::kind_of_stored_error(sentence) == verdicts::kind::same_code;
+    if (is_other_code && interrupts() == 0) throw other_code_error(why);
+    throw run_failure(why);
   }
   std::filesystem::remove(log_);
   return read_block(folder);

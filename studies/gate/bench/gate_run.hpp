@@ -42,7 +42,7 @@ class side_process {
   ~side_process();
 
   // Waits for one block, passes interrupts on, and calls `meanwhile` a few times a second. Throws
-  // run_failure, except for a candidate whose client hangs.
+  // run_failure or other_code_error, except for a candidate whose client hangs.
   report::recorded_run measure(std::uint64_t seed, const std::function<void()>& meanwhile);
 
   bool is_running() const { return child_.pid() != 0; }
