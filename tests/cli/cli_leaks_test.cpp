@@ -98,7 +98,7 @@ class leaks : public testing::Test {
   void expect_private() const {
     int files = 0;
     for (const auto& entry : fs::recursive_directory_iterator(dir_ / "out")) {
-      const auto mode = entry.symlink_status().permissions();
+      const auto mode = entry.status().permissions();  // a symbolic link has none of its own
       const auto wanted = entry.is_directory() ? fs::perms(0700) : fs::perms(0600);
       EXPECT_EQ(mode, wanted) << entry.path();
       ++files;
