@@ -43,8 +43,9 @@ TEST_F(etcd_proxy, a_reload_fails_no_call) {
   for (const char* lock : {"etcd/mutex", "etcd/lock_service"}) {
     const double before = metric(releases);
     bool reloaded = false;
-    const json result = expect_success(lock, {"stop.duration=2s", "stop.samples=100"}, [&] {
-      if (reloaded || metric(releases) < before + 5) return;
+    const json result = expect_success(lock, {"stop.duration=2s", "stop.samples=300"}, [&] {
+      // The checks before the load also delete a few keys.
+      if (reloaded || metric(releases) < before + 30) return;
       proxy_.value().kill("proxy", SIGUSR2);
       reloaded = true;
     });
