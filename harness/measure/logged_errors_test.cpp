@@ -23,10 +23,10 @@ TEST(logged_errors, counts_an_exception_once_without_its_header_and_trace) {
         "[run-0000] \tat org.example.Lock.fail(Lock.java:7)\n[run-0000] Caused by: {1}\n",
         n, error);
   }
-  EXPECT_THAT(
-      errors_in_log(log).texts,
-      ElementsAre(FieldsAre(
-          "PoolException: no free slot for k0, raise 'poolSize' or wait for longer", 3, true)));
+  EXPECT_THAT(errors_in_log(log).texts,
+              ElementsAre(FieldsAre(
+                  "PoolException: no free slot for k0, raise 'poolSize' or wait for longer", 3,
+                  error_origin::driver)));
 }
 
 TEST(logged_errors, reads_other_formats_and_ignores_ordinary_lines) {
@@ -35,8 +35,9 @@ TEST(logged_errors, reads_other_formats_and_ignores_ordinary_lines) {
       "[a] 2026/01/02 03:04:05 dial 10.0.0.1:6379 failed\n[a] connected\n"
       "[b] 2026/01/02 03:04:09 dial 10.0.0.2:6379 failed");
   EXPECT_THAT(found.texts,
-              ElementsAre(FieldsAre("2026/01/02 03:04:05 dial 10.0.0.1:6379 failed", 2, true),
-                          FieldsAre("pool:connection pool is full", 1, true)));
+              ElementsAre(FieldsAre("2026/01/02 03:04:05 dial 10.0.0.1:6379 failed", 2,
+                                    error_origin::driver),
+                          FieldsAre("pool:connection pool is full", 1, error_origin::driver)));
 }
 
 TEST(logged_errors, leaves_out_errors_that_calls_have_reported) {
