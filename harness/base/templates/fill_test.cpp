@@ -15,6 +15,8 @@ const texts samples{
     {"some", "{{#some a b.c}}some{{/some a b.c}}{{^some a b.c}}none{{/some a b.c}}"},
     {"list", "{{#all}}{{^first}}, {{/first}}{{word}} of {{name}}{{/all}}"},
     {"plain_list", "{{#all}}<{{.}}>{{/all}}"},
+    {"grid", "{{#rows}}[{{#.}}{{.}}{{/.}}]{{/rows}}"},
+    {"scopes", "{{#inner}}{{a.b}} {{a.c}} {{#shout a.b}}{{.}} {{a.b}}{{/shout a.b}}{{/inner}}"},
     {"call", "{{>greeting}}"},
     {"call_unknown", "{{>nowhere}}"},
     {"unknown_format", "{{whisper name}}"},
@@ -58,6 +60,15 @@ TEST(fill, repeats_a_section_for_each_of_a_list) {
   EXPECT_EQ(filled(page, "list", {{"name", "A"}, {"all", words}}), "a of A, b of A");
   EXPECT_EQ(filled(page, "plain_list", {{"all", {"a", "b"}}}), "<a><b>");
   EXPECT_EQ(filled(page, "plain_list", {{"all", json::array()}}), "");
+}
+
+TEST(fill, repeats_sections_for_a_list_of_lists) {
+  EXPECT_EQ(filled(page, "grid", json::parse(R"({"rows": [[1, "b"], [], [3]]})")), "[1b][][3]");
+}
+
+TEST(fill, takes_a_name_from_the_innermost_section_that_has_its_whole_path) {
+  const json data = json::parse(R"({"a": {"b": "B", "c": "C"}, "inner": {"a": {"b": "b"}}})");
+  EXPECT_EQ(filled(page, "scopes", data), "b C b! b");
 }
 
 TEST(fill, formats_values) {
