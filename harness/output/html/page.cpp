@@ -83,16 +83,18 @@ std::string page(const std::vector<fs::path>& runs) {
   } else {
     json each = json::array();
     const bool in_full = subjects.size() <= most_in_full;
-    for (const subject& s : subjects) each.push_back(run_data(s, in_full, sheet));
+    std::string parts;
+    for (const subject& s : subjects) {
+      json run = run_data(s, in_full, sheet);
+      parts += filled("open_run", run) + run_markup(s, run, in_full) + "</details>\n";
+      // The overview needs no other section of run.json, and a page may have thousands of runs.
+      run["json"] = json{{"verdict", s.run.content().at("verdict")}};
+      each.push_back(std::move(run));
+    }
     json data = overview_data(subjects, sheet);
     data["runs"] = std::move(each);
     shell.title = fmt::format("{} runs", subjects.size());
-    shell.main = filled("overview", data);
-    for (std::size_t i = 0; i < subjects.size(); ++i) {
-      const json& run = data["runs"][i];
-      shell.main +=
-          filled("open_run", run) + run_markup(subjects[i], run, in_full) + "</details>\n";
-    }
+    shell.main = filled("overview", data) + parts;
   }
   json scripts{{"chart_data", sheet.data()}};
   for (const auto& [name, text] : assets) scripts[std::string(name)] = text;
