@@ -93,6 +93,7 @@ class connection final : private socket_watch::listener {
   // The value of session_fact::transport. REQUIRES: connected.
   const char* transport() const;
   bool encrypted() const;  // with TLS
+  std::uint16_t local_port() const;  // 0 without a TCP connection
 
   // As in PQserverVersion: 150004 is 15.4.
   int server_version() const;

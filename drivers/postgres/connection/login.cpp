@@ -1,6 +1,7 @@
 // The login of a connection, and what a server may not get: a password that others could read.
 #include <fmt/core.h>
 #include <libpq-fe.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -150,6 +151,13 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
 
 bool connection::encrypted() const {
   return PQsslInUse(handle_) != 0;
+}
+
+std::uint16_t connection::local_port() const {
+  sockaddr_in6 here{};  // an IPv4 address has its port at the same offset
+  socklen_t size = sizeof here;
+  getsockname(PQsocket(handle_), reinterpret_cast<sockaddr*>(&here), &size);
+  return ntohs(here.sin6_port);
 }
 
 const char* connection::transport() const {

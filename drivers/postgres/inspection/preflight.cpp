@@ -241,8 +241,10 @@ task<bool> reaches_standby(run_check& check, control_connection& session, std::s
 
 // Pgpool-II sends a SELECT to a standby unless it knows that a function in it writes, and a standby
 // grants advisory locks too. It picks the standby for each session at random, so this tries
-// several.
+// several, unless the server sees lockmark's own port and so has no proxy in front of it.
 task<void> check_advisory_path(run_check& check, time_point deadline) {
+  const std::string port = co_await check.control.try_value("SELECT inet_client_port()", deadline);
+  if (port == std::to_string(check.control.link().local_port())) co_return;
   constexpr int sessions = 13;
   for (int n = 0; n < sessions && check.l.now() < deadline; ++n) {
     control_connection session{check.l, check.way, nullptr};

@@ -44,6 +44,15 @@ TEST_F(preflight, is_silent_when_all_is_well) {
   }
 }
 
+// This is how the preflight recognizes a connection without a proxy.
+TEST_F(preflight, knows_the_port_that_the_server_sees) {
+  EXPECT_EQ(admin.local_port(), 0);
+  play([](server& s) -> task<void> {
+    const std::string port = co_await s.look("SELECT inet_client_port()");
+    EXPECT_EQ(port, std::to_string(s.admin.local_port()));
+  });
+}
+
 // More clients than any of the server's limits allows.
 TEST_F(preflight, counts_connections) {
   EXPECT_THAT(told(of(*locks, load_of(30, 100)), true),
