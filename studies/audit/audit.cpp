@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/base/strings.hpp"
 #include "harness/engine/housekeeping/housekeeper.hpp"
@@ -214,12 +215,25 @@ class auditor {
     if (!bench_.error().empty()) throw no_server(bench_.error());
   }
 
+  // With --fail-fast, these cases precede the recordings, which are slow if the lock is broken.
+  task<void> run_opening_early(std::string& doubt) {
+    for (const audit_case& c : scripted_cases(about())) {
+      if (c.needs == isolation::opening && cases_.is_wanted(c.id)) runner_.add({c});
+    }
+    const auto show = std::exchange(runner_.on_progress, nullptr);  // the total is not known yet
+    co_await run_opening(doubt);
+    runner_.on_progress = show;
+  }
+
   task<void> find_cases(std::string& doubt) {
     co_await calibrate(doubt);
     const bool works = doubt.empty() || about().bypasses_proxy;
     const bool grants_falsely = !about().false_grant.empty();
-    std::vector<case_entry> all = co_await cases_.find(works);
+    const bool opens_early = works && plan_.ends_audit && !plan_.lists_only;
+    if (opens_early) co_await run_opening_early(doubt);
+    std::vector<case_entry> all = co_await cases_.find(works && !runner_.has_ended());
     for (case_entry& e : all) {
+      if (opens_early && e.which.needs == isolation::opening) continue;
       // Every other case would only show the same defect again.
       if (grants_falsely && e.which.skip_reason.empty() && e.which.id != basic_case) {
         e.which.skip_reason = fmt::format("acquire does not lock anything (see {})", basic_case);

@@ -87,6 +87,7 @@ case_entry generated_case(const subject& s, std::string id, sequence generated) 
 }
 
 void case_runner::add(case_entry added) {
+  if (added.which.skip_reason.empty()) added.which.skip_reason = end_reason_;
   // If the audit is stopped while it records requests, the cases without them are unfinished.
   added.is_done = !added.can_run() && !(is_stopping() && added.which.skip_reason.empty());
   entries_.push_back(std::move(added));
@@ -94,7 +95,7 @@ void case_runner::add(case_entry added) {
 
 task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                             std::function<std::optional<case_entry>()> more) {
-  if (has_ended_) co_return;
+  if (has_ended()) co_return;
   more_ = std::move(more);
   co_await run_once(lanes, is_due);
   more_ = nullptr;
@@ -114,7 +115,7 @@ void case_runner::skip_rest(const std::string& reason) {
     e.which.skip_reason = reason;
     e.is_done = true;
   }
-  has_ended_ = true;
+  if (!has_ended()) end_reason_ = reason;
 }
 
 task<void> case_runner::run_once(std::uint32_t lanes,

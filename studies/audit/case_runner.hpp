@@ -43,8 +43,9 @@ class case_runner {
                  std::function<std::optional<case_entry>()> more = {});
 
   bool has_confirmed(const std::string& cause) const { return symptoms_.is_confirmed(cause); }
-  // Skips the cases that have not started.
+  // Skips the cases that have not started, and those that are added later.
   void skip_rest(const std::string& reason);
+  bool has_ended() const { return !end_reason_.empty(); }
 
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
@@ -71,7 +72,7 @@ class case_runner {
   std::set<std::string> needs_fault_;  // the findings that a control did not repeat
   wait_queue has_work_;
   std::uint32_t running_ = 0;
-  bool has_ended_ = false;
+  std::string end_reason_;
 };
 
 // One attempt on a run of its own. Data that is left on the server afterwards is a failure.

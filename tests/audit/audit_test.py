@@ -414,6 +414,12 @@ class Outputs(InFolder):
         cases = self.audit(*broken, "--case", "waiter.woken", "--parallel", "1", "--fail-fast")
         self.assertEqual([case["result"] for case in cases.values()], ["FAIL", "SKIP"])
 
+    def test_fail_fast_records_no_requests_after_an_opening_case_has_failed(self):
+        broken = [*FLAWED, "--set", "options.defect=release_does_nothing", "--fail-fast"]
+        cases = self.audit(*broken, "--case", "exclusion.two-processes", "--case", "wait.reset.*")
+        results = [(name, case["result"]) for name, case in cases.items()]
+        self.assertEqual(results, [("exclusion.two-processes", "FAIL"), ("wait.reset.N", "SKIP")])
+
     def test_a_log_shows_progress_and_an_interrupt_leaves_a_report(self):
         for sign in ("audit: recording", " cases"):
             audit = subprocess.Popen(

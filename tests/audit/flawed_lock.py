@@ -258,6 +258,8 @@ class FlawedLock(lockmark.Adapter):
             raise KeyError(call.name)
         if self.defect == "release_throws":
             raise RuntimeError("cannot release")
+        if self.defect == "release_does_nothing":
+            return True
         if self.defect == "no_owner_check":
             return ask("DEL", call.name)
         if self.defect == "gets_then_deletes":
