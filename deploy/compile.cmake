@@ -74,20 +74,23 @@ function(share_headers name kind level)
   endif()
 endfunction()
 
-# lockmark_library(NAME OPTIMIZE level [ALSO_IN_DEBUG] SOURCES files... [COLD_SOURCES files...]
-#                  [USES libraries...])
+# lockmark_library(NAME OPTIMIZE level [ALSO_IN_DEBUG] SOURCES files... [HOT_SOURCES files...]
+#                  [COLD_SOURCES files...] [USES libraries...])
 # OPTIMIZE is the level of a Release build: O2 for code that runs once per attempt or computes a lot,
 # and Og for the rest. COLD_SOURCES are the rest of an O2 library, which batches.cmake gives Og.
+# HOT_SOURCES get O3 in one small batch, so that their calls to each other can be inlined.
 # O0 is not allowed: the linker keeps any one copy of an inline function, and an unoptimized copy
 # would slow down the measured path.
 # With ALSO_IN_DEBUG, a Debug build uses O1. That is for code in which tests spend much time.
 function(lockmark_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALSO_IN_DEBUG" "OPTIMIZE" "SOURCES;COLD_SOURCES;USES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALSO_IN_DEBUG" "OPTIMIZE"
+    "SOURCES;HOT_SOURCES;COLD_SOURCES;USES")
   if(NOT arg_OPTIMIZE MATCHES "^O[2g]$")
     message(FATAL_ERROR "${name} must state its optimization level: OPTIMIZE O2 or Og")
   endif()
-  add_library(${name} STATIC ${arg_SOURCES} ${arg_COLD_SOURCES})
-  set_target_properties(${name} PROPERTIES LOCKMARK_COLD_SOURCES "${arg_COLD_SOURCES}")
+  add_library(${name} STATIC ${arg_SOURCES} ${arg_HOT_SOURCES} ${arg_COLD_SOURCES})
+  set_target_properties(${name} PROPERTIES
+    LOCKMARK_HOT_SOURCES "${arg_HOT_SOURCES}" LOCKMARK_COLD_SOURCES "${arg_COLD_SOURCES}")
   set_property(GLOBAL APPEND PROPERTY lm_libraries_${arg_OPTIMIZE} ${name})
   target_link_libraries(${name} PUBLIC lm_flags ${arg_USES})
   if(CMAKE_BUILD_TYPE STREQUAL Release)

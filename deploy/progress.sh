@@ -129,7 +129,7 @@ plan_build() {
         size=$(sed -n 's/^#include "\(.*\)"$/\1/p' "${file%.o}" | xargs -r -d '\n' cat | wc -c)
         weight=$((20 + size / 1024))
         case "$action" in
-          *_O2.dir/*) weight=$((2 * weight)) ;;
+          *_O[23].dir/*) weight=$((2 * weight)) ;;
           *_test.dir/* | *_tests.dir/*) weight=$((5 * weight / 2)) ;;
         esac
         ;;

@@ -17,6 +17,7 @@ endforeach()
 configure_file(jobs.cpp.in ${CMAKE_CURRENT_BINARY_DIR}/jobs.cpp @ONLY)
 
 lockmark_library(lm_workloads OPTIMIZE O2
-  SOURCES commit.cpp mutex.cpp transaction.cpp
+  SOURCES commit.cpp transaction.cpp
+  HOT_SOURCES mutex.cpp
   COLD_SOURCES fault_catalogue.cpp ${CMAKE_CURRENT_BINARY_DIR}/jobs.cpp
   USES lm_async lm_base)

@@ -1,13 +1,14 @@
 find_package(OpenSSL REQUIRED)
 
 lockmark_library(lm_redis OPTIMIZE O2
-  SOURCES protocol/key_names.cpp connection/connection.cpp connection/connection_cluster.cpp
-    connection/connection_pool.cpp protocol/cluster_map.cpp connection/link.cpp
-    connection/multiplexer.cpp protocol/resp.cpp protocol/replies.cpp protocol/script.cpp
-    connection/subscription.cpp connection/topology_cache.cpp connection/wall_clock.cpp
-    locks/watchdog.cpp locks/setnx.cpp locks/getset.cpp locks/owner_lock.cpp locks/lua_reentrant.cpp
-    locks/redlock.cpp locks/redisson_session.cpp locks/redisson.cpp locks/redisson_fair.cpp
+  SOURCES protocol/key_names.cpp connection/connection_cluster.cpp connection/connection_pool.cpp
+    protocol/cluster_map.cpp protocol/script.cpp connection/subscription.cpp
+    connection/topology_cache.cpp connection/wall_clock.cpp locks/watchdog.cpp locks/setnx.cpp
+    locks/getset.cpp locks/owner_lock.cpp locks/lua_reentrant.cpp locks/redlock.cpp
+    locks/redisson_session.cpp locks/redisson.cpp locks/redisson_fair.cpp
     locks/redisson_read_write.cpp locks/redisson_multi.cpp
+  HOT_SOURCES connection/connection.cpp connection/link.cpp connection/multiplexer.cpp
+    protocol/resp.cpp protocol/replies.cpp
   COLD_SOURCES admin.cpp connection/dialer.cpp connection/sentinel_watch.cpp connection/target.cpp
     inspection/delete_keys.cpp inspection/deployment_check.cpp
     inspection/inspector.cpp inspection/latency_causes.cpp inspection/preflight.cpp

@@ -1,6 +1,6 @@
 lockmark_library(lm_measure OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES attempt_log.cpp error_counts.cpp gap_finder.cpp host/hiccup.cpp history_checker.cpp
-    history_reader.cpp local_findings.cpp stage_meter.cpp
+  SOURCES attempt_log.cpp error_counts.cpp host/hiccup.cpp local_findings.cpp stage_meter.cpp
+  HOT_SOURCES gap_finder.cpp history_checker.cpp history_reader.cpp
   COLD_SOURCES fault_findings.cpp logged_errors.cpp resources.cpp server_cpu.cpp server_report.cpp
     host/cgroup.cpp host/cpu_meter.cpp host/cpu_model.cpp host/host.cpp host/noise.cpp
     host/proc_files.cpp host/run_processes.cpp host/validity.cpp

@@ -86,7 +86,7 @@ void history_checker::end_of_window(std::int64_t at_ns) {
 
 void history_checker::forget_idle_keys() {
   std::size_t suspects = 0;
-  keys_.index->sweep([&](std::uint32_t key) {
+  keys_.index->sweep([&] [[gnu::flatten]] (std::uint32_t key) {
     if (unserved_->is_in_use(key)) return false;
     if (sample_.keeps(key) && blocked_.is_suspect(key) && ++suspects <= suspects_kept) return false;
     exclusion_.forget(key);
@@ -104,7 +104,28 @@ void history_checker::forget_idle_keys() {
   });
 }
 
+// Nearly all events are of four kinds. Each of them gets a copy of the checks in one function, from
+// which the compiler removes the code for other kinds and for attempts with steps. That works only
+// if functions that it cannot see get a copy of the event, written as auto(e).
+template <event_kind Kind>
+[[gnu::flatten]] bool history_checker::see_usual(event e) {
+  e.kind = Kind;
+  e.step = 0;
+  return see_any(e);
+}
+
 bool history_checker::see(const event& e) {
+  if (e.step != 0) return see_any(e);
+  switch (e.kind) {
+    case event_kind::began: return see_usual<event_kind::began>(e);
+    case event_kind::granted: return see_usual<event_kind::granted>(e);
+    case event_kind::released: return see_usual<event_kind::released>(e);
+    case event_kind::answered: return see_usual<event_kind::answered>(e);
+    default: return see_any(e);
+  }
+}
+
+bool history_checker::see_any(const event& e) {
   if (!in_window_ || e.at_ns >= window_.end_ns.load(std::memory_order_relaxed))
     cross_edges(e.at_ns);
   seen_until_ns_ = e.at_ns;
@@ -114,7 +135,7 @@ bool history_checker::see(const event& e) {
   }
   if (e.step > shape_.steps || e.operation >= shape_.operations) return false;  // a damaged record
   const bool checked = sample_.keeps(e.key);
-  if (overwrites_ && checked) overwrites_->see(e);
+  if (overwrites_ && checked) overwrites_->see(auto(e));
   if (e.kind == event_kind::wrote) return false;
   if (e.kind == event_kind::began) use_of(e) = {.key = e.key, .step = e.step, .waiting = checked};
   if (e.begins_attempt()) {
@@ -188,7 +209,7 @@ void history_checker::drop(std::size_t seat) {
   }
 }
 
-[[gnu::always_inline]] inline void history_checker::check_event(const event& e) {
+void history_checker::check_event(const event& e) {
   if (keys_.index->sweep_is_due()) forget_idle_keys();
   unserved_->see(e);
   // Of the other checks, only the wait profile needs these two.
@@ -196,10 +217,10 @@ void history_checker::drop(std::size_t seat) {
   if (e.kind == event_kind::answered) {
     waits_.release_ended(e);
     if (static_cast<check::answer>(e.token) == check::answer::done) return;
-    if (log_) log_->left_in_doubt(e);
+    if (log_) log_->left_in_doubt(auto(e));
   }
   blocked_.see(e, past_window_);
-  if (graph_) graph_->see(e);
+  if (graph_) graph_->see(auto(e));
   switch (e.kind) {
     case event_kind::began: return began(e);
     case event_kind::ended: return ended(e);
@@ -228,8 +249,8 @@ void history_checker::drop(std::size_t seat) {
 
 // The results that do not depend on the key. attempt_log computes the same ones for attempts that
 // have no events.
-[[gnu::always_inline]] inline void history_checker::count(const event& e, bool checked) {
-  if (shape_.dirty != nullptr && makes_key_dirty(e, shape_.all_keys_dirty)) {
+void history_checker::count(const event& e, bool checked) {
+  if (shape_.dirty != nullptr && makes_key_dirty(auto(e), shape_.all_keys_dirty)) {
     shape_.dirty->add(e.key);
   }
   if (e.begins_attempt()) return change_in_flight(e.at_ns, +1);
@@ -262,12 +283,12 @@ void history_checker::add(const unchecked_attempts& totals) {
   for (const std::uint32_t key : totals.dirty_keys) shape_.dirty->add(key);
 }
 
-[[gnu::always_inline]] inline void history_checker::began(const event& e) {
+void history_checker::began(const event& e) {
   handoffs_.began(e);
   waits_.began(e);
   if (shape_.lock_has.has(feature::fencing_token)) tokens_.began(e);
   exposure_.began(e);
-  if (log_) log_->began(e);
+  if (log_) log_->began(auto(e));
 }
 
 void history_checker::ended(const event& e) {
@@ -291,7 +312,7 @@ double history_checker::weight_of(const event& e) const {
 }
 
 // As the totals count it. What was in flight when its process died is nobody's failure.
-[[gnu::always_inline]] inline void history_checker::count_outcome(const event& e) {
+void history_checker::count_outcome(const event& e) {
   attempt& a = attempts_[e.client];
   if (a.open) count_wait(e.client, e.at_ns - e.excluded_ns());
   const bool counted = a.open && !e.cut && window_.contains(a.due_ns);
@@ -314,8 +335,7 @@ void history_checker::report(const attempt& a, std::int64_t took_ns, bool grante
 }
 
 // A wait that overlaps the window counts with its whole length, wherever it begins and ends.
-[[gnu::always_inline]] inline void history_checker::count_wait(std::uint32_t client,
-                                                               std::int64_t until_ns) {
+void history_checker::count_wait(std::uint32_t client, std::int64_t until_ns) {
   const attempt& a = attempts_[client];
   const std::int64_t overlap_ns = window_.overlap_ns(a.began_ns, until_ns);
   outcomes_.waited(client, overlap_ns);
@@ -324,7 +344,7 @@ void history_checker::report(const attempt& a, std::int64_t took_ns, bool grante
   }
 }
 
-[[gnu::always_inline]] inline void history_checker::granted(const event& e) {
+void history_checker::granted(const event& e) {
   use_of(e) = {.token = e.token, .key = e.key, .step = e.step, .holding = true};
   exposure_.granted(e);
   exclusion_.granted(e);
@@ -341,9 +361,9 @@ void history_checker::report(const attempt& a, std::int64_t took_ns, bool grante
   if (h.kind == check::handoff_kind::self_reacquire) found_.self_reacquire.record(h.took_ns);
 }
 
-[[gnu::always_inline]] inline void history_checker::released(const event& e) {
+void history_checker::released(const event& e) {
   use_of(e).holding = false;
-  if (log_) log_->released(e);
+  if (log_) log_->released(auto(e));
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.released(e);
@@ -361,7 +381,7 @@ void history_checker::died(const event& e) {
   waits_.release_ended(e);
 }
 
-[[gnu::always_inline]] inline void history_checker::count_grant(const event& e, bool checked) {
+void history_checker::count_grant(const event& e, bool checked) {
   ++(checked ? found_.coverage.checked_grants : found_.coverage.unchecked_grants);
   if (!in_window_) return;
   gaps_.grant(e.at_ns);
@@ -371,7 +391,7 @@ void history_checker::died(const event& e) {
 
 void history_checker::check_grant(const event& e) {
   // Including those before the window: a hold hit by a fault may have begun then.
-  if (log_) log_->granted(e);
+  if (log_) log_->granted(auto(e));
   if (!in_window_) return;
   auto& fair = fairness_[e.key];
   if (!fair) fair.emplace(static_cast<std::int64_t>(shape_.competitors));
@@ -380,7 +400,7 @@ void history_checker::check_grant(const event& e) {
   fair->grant(found_.fairness, e.client, began_ns, began_ns);
 }
 
-[[gnu::always_inline]] inline void history_checker::integrate_until(std::int64_t at_ns) {
+void history_checker::integrate_until(std::int64_t at_ns) {
   const std::int64_t from =
       std::max(integrated_until_ns_, window_.start_ns.load(std::memory_order_relaxed));
   const std::int64_t to = std::min(at_ns, window_.end_ns.load(std::memory_order_relaxed));
@@ -388,7 +408,7 @@ void history_checker::check_grant(const event& e) {
   integrated_until_ns_ = at_ns;
 }
 
-[[gnu::always_inline]] inline void history_checker::change_in_flight(std::int64_t at_ns, int by) {
+void history_checker::change_in_flight(std::int64_t at_ns, int by) {
   integrate_until(at_ns);
   in_flight_ += by;
 }

@@ -158,7 +158,7 @@ class history_checker {
   void add(const unchecked_attempts& totals);
 
   // Stops checking the keys from this rank on, after the last event seen.
-  void narrow(std::uint64_t limit);
+  [[gnu::noinline]] void narrow(std::uint64_t limit);
   const check::key_sample& sample() const { return sample_; }
 
   // No further events. `end_ns`: the end of the run.
@@ -175,6 +175,9 @@ class history_checker {
  private:
   struct attempt;
 
+  template <check::event_kind Kind>
+  bool see_usual(check::event e);
+  bool see_any(const check::event& e);
   void check_event(const check::event& e);
   void began(const check::event& e);
   void ended(const check::event& e);
@@ -190,8 +193,8 @@ class history_checker {
   void report(const attempt& a, std::int64_t took_ns, bool granted, bool refused = false) const;
   void count_grant(const check::event& e, bool checked);
   double key_time_share() const;
-  void forget_idle_keys();
-  void cross_edges(std::int64_t at_ns);
+  [[gnu::noinline]] void forget_idle_keys();
+  [[gnu::noinline]] void cross_edges(std::int64_t at_ns);
   void end_of_window(std::int64_t at_ns);
   void count_wait(std::uint32_t client, std::int64_t until_ns);
   void change_in_flight(std::int64_t at_ns, int by);

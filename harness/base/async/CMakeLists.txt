@@ -1,7 +1,7 @@
 lockmark_library(lm_async OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES loop.cpp scope.cpp frame_pool.cpp timer_queue.cpp fd_watch.cpp
-  socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp asio.cpp background_call.cpp resolver.cpp
-  credentials.cpp sockets.cpp
+  SOURCES scope.cpp frame_pool.cpp fd_watch.cpp socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp
+    asio.cpp background_call.cpp resolver.cpp credentials.cpp sockets.cpp
+  HOT_SOURCES loop.cpp timer_queue.cpp
   USES lm_base lm_time Threads::Threads)
 lockmark_test(async_test SOURCES async_test.cpp lanes_test.cpp socket_watch_test.cpp
   cleanup_test.cpp wait_queue_test.cpp login_test.cpp sockets_test.cpp

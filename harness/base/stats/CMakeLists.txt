@@ -1,6 +1,7 @@
 lockmark_library(lm_stats OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp fairness.cpp confidence.cpp bootstrap.cpp
-    stationarity.cpp littles_law.cpp median.cpp censored.cpp distributions.cpp
+  SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp confidence.cpp bootstrap.cpp stationarity.cpp
+    littles_law.cpp median.cpp censored.cpp distributions.cpp
+  HOT_SOURCES fairness.cpp
   USES fmt::fmt ZLIB::ZLIB OpenSSL::Crypto)
 # Outside the batches, an edit elsewhere does not compile Boost.Math again.
 set_source_files_properties(distributions.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

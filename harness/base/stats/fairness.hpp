@@ -105,8 +105,8 @@ class key_fairness {
 
  private:
   struct contended;
-  void grant_contended(fairness_totals& totals, std::int64_t number, std::uint32_t client,
-                       std::int64_t invoked_ns);
+  [[gnu::noinline]] void grant_contended(fairness_totals& totals, std::int64_t number,
+                                         std::uint32_t client, std::int64_t invoked_ns);
 
   std::int32_t competitors_;
   std::uint32_t first_client_ = 0;

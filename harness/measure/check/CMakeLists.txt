@@ -1,7 +1,8 @@
 lockmark_library(lm_check OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES aftermath.cpp blocked_keys.cpp cut_history.cpp edn.cpp event_ring.cpp exclusion.cpp
-    exposure.cpp guard.cpp guard_replay.cpp handoff.cpp history.cpp hold_log.cpp
-    key_index.cpp key_sample.cpp lost_update.cpp overwrites.cpp unserved.cpp
+  SOURCES aftermath.cpp cut_history.cpp edn.cpp event_ring.cpp guard.cpp guard_replay.cpp
+    history.cpp key_sample.cpp overwrites.cpp
+  HOT_SOURCES blocked_keys.cpp exclusion.cpp exposure.cpp handoff.cpp hold_log.cpp key_index.cpp
+    lost_update.cpp unserved.cpp
   USES fmt::fmt)
 lockmark_test(check_test
   SOURCES aftermath_test.cpp check_test.cpp clock_errors_test.cpp cut_history_test.cpp

@@ -70,7 +70,7 @@ class blocked_keys {
   void ended(const event& e);
   void starve(const event& e);
   void abandon(const event& e);
-  suspect_key describe(std::uint32_t key) const;
+  [[gnu::noinline]] suspect_key describe(std::uint32_t key) const;
 
   std::int64_t lease_ns_;
   key_map<key_state> keys_;

@@ -83,9 +83,10 @@ class exclusion {
   static constexpr std::uint32_t none = static_cast<std::uint32_t>(-1);
 
   static std::vector<hold>::iterator hold_of(key_state& state, std::uint32_t client);
-  void find_overlaps(key_state& state, const hold& entered, std::uint32_t key) const;
+  [[gnu::noinline]] void find_overlaps(key_state& state, const hold& entered,
+                                       std::uint32_t key) const;
   void close(std::uint32_t key, std::size_t place, std::int64_t at_ns, bool at_end);
-  void settle(violation v);
+  [[gnu::noinline]] void settle(violation v);
 
   key_map<key_state> keys_;
   const clock_errors* clocks_;

@@ -1,11 +1,12 @@
-// Gives each key in use a record number, which all checks share.
+// Gives each key in use one record, which has a part for each check.
 //
-// With few keys, the number is the key. Otherwise it comes from a hash table with linear probing.
-// The checks look at the same event one after the other, so the index remembers its last answer and
-// an event costs one lookup. A sweep frees the numbers of idle keys and rebuilds the table in
-// place. Memory therefore depends on the keys in use, and a steady load allocates nothing.
+// The records are found in a hash table with linear probing. The checks look at the same event one
+// after the other, so the index remembers its last answer and an event costs one lookup. A sweep
+// frees the records of idle keys for other keys. Memory therefore depends on the keys in use, and a
+// steady load allocates nothing.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <vector>
@@ -16,62 +17,77 @@ inline constexpr std::size_t max_dense_keys = 2048;
 
 class key_index {
  public:
-  static constexpr std::uint32_t absent = UINT32_MAX;
+  static constexpr std::size_t part_alignment = 8;
+  struct part {
+    std::size_t size = 0;
+    void (*construct)(void*) = nullptr;
+    void (*destroy)(void*) = nullptr;
+    std::size_t offset = 0;
+  };
 
-  // `sweep_every`: the number of new keys after which a sweep is due.
+  // With at most `most_dense` keys, no sweep is ever due. Otherwise one is due after `sweep_every`
+  // new keys.
   explicit key_index(std::size_t keys, std::size_t most_dense = max_dense_keys,
                      std::size_t sweep_every = max_dense_keys);
+  key_index(key_index&&) = default;
+  ~key_index();
 
-  // Adds the key if necessary.
-  [[gnu::always_inline]] std::uint32_t record_of(std::uint32_t key) {
-    if (key == last_key_) return last_record_;
-    return dense_keys_ > 0 ? key : look_up(key);
+  // Returns the offset of the part in every record. REQUIRES: no key has a record yet.
+  std::size_t add_part(part p);
+
+  // Adds the key if necessary. A record never moves in memory.
+  [[gnu::always_inline]] std::byte* record_of(std::uint32_t key) {
+    if (key == last_key_) [[likely]] {
+      return last_record_;
+    }
+    return look_up(key);
   }
-  std::uint32_t find(std::uint32_t key) const {
-    if (dense_keys_ > 0) return key;
-    return key == last_key_ ? last_record_ : table_[place_of(key)];
+  // Null if the key has no record.
+  std::byte* find(std::uint32_t key) const {
+    return key == last_key_ ? last_record_ : table_[place_of(key)].record;
   }
 
-  // Calls visit(key, record) in no particular order.
+  // Calls visit(key, record). A few keys are visited in order, and many in no particular order.
   template <class Visit>
   void for_each(Visit visit) const {
-    for (std::uint32_t key = 0; key < dense_keys_; ++key) visit(key, key);
-    for (std::uint32_t record = 0; record < entries_.size(); ++record) {
-      if (entries_[record].is_used) visit(entries_[record].key, record);
+    for (const entry& e : table_) {
+      if (e.record != nullptr) visit(e.key, e.record);
     }
   }
 
+  std::size_t records() const { return records_.size(); }
   bool sweep_is_due() const { return added_ > sweep_every_; }
   // Offers each key that was not looked up since the previous sweep to `discard`, which returns
-  // whether it has reset the key's record.
+  // whether it has reset the key's record. It must not look up any other key.
   void sweep(const std::function<bool(std::uint32_t key)>& discard);
 
  private:
   struct entry {
+    std::byte* record = nullptr;  // null: the place is free
     std::uint32_t key = 0;
-    bool is_used = false;
     bool is_recent = false;
   };
 
-  std::uint32_t look_up(std::uint32_t key);
-  std::uint32_t add(std::uint32_t key);
+  [[gnu::noinline]] std::byte* look_up(std::uint32_t key);
+  [[gnu::noinline]] void add_record();
   [[gnu::always_inline]] std::size_t place_of(std::uint32_t key) const {
     const std::size_t mask = table_.size() - 1;
-    std::size_t place = (key * std::uint64_t{0x9e3779b97f4a7c15} >> 32U) & mask;
-    while (table_[place] != absent && entries_[table_[place]].key != key)
-      place = (place + 1) & mask;
+    std::size_t place = (key * hash_factor_ >> 32U) & mask;
+    while (table_[place].record != nullptr && table_[place].key != key) place = (place + 1) & mask;
     return place;
   }
-  void rebuild(std::size_t places);
 
-  std::size_t dense_keys_;
-  std::size_t sweep_every_;
-  std::size_t added_ = 0;
   std::uint64_t last_key_ = UINT64_MAX;
-  std::uint32_t last_record_ = 0;
-  std::vector<entry> entries_;        // by record
-  std::vector<std::uint32_t> table_;  // records; at most half full, and its size is a power of two
-  std::vector<std::uint32_t> unused_;
+  std::byte* last_record_ = nullptr;
+  std::size_t added_ = 0;
+  std::size_t sweep_every_;
+  std::uint64_t hash_factor_;
+  std::vector<entry> table_;  // at most half full, and its size is a power of two
+  std::vector<entry> old_table_;
+  std::vector<part> parts_;
+  std::size_t record_size_ = 0;
+  std::vector<std::vector<std::byte>> records_;
+  std::vector<std::byte*> unused_;
 };
 
 }  // namespace lockmark::check

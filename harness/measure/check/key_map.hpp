@@ -1,7 +1,6 @@
 // One check's part of each key's record; see key_index.hpp. A state never moves in memory.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <utility>
 
@@ -20,19 +19,24 @@ struct shared_keys {
 template <class State>
 class key_map {
  public:
-  explicit key_map(const shared_keys& keys) : index_(keys.index) {}
+  // REQUIRES: no key has a record yet.
+  explicit key_map(const shared_keys& keys)
+      : index_(keys.index),
+        offset_(
+            index_->add_part({.size = sizeof(State),
+                              .construct = [](void* at) { new (at) State{}; },
+                              .destroy = [](void* at) { static_cast<State*>(at)->~State(); }})) {}
   key_map(key_map&&) = default;
 
   [[gnu::always_inline]] State& operator[](std::uint32_t key) const {
-    const std::uint32_t record = index_->record_of(key);
-    if (record >= records_) [[unlikely]] {
-      grow_to(record);
-    }
-    return *by_record_[record];
+    return state_in(index_->record_of(key));
   }
 
-  // Null if the key has no state.
-  State* find(std::uint32_t key) const { return state_at(index_->find(key)); }
+  // Null if the key has no record.
+  State* find(std::uint32_t key) const {
+    std::byte* const record = index_->find(key);
+    return record == nullptr ? nullptr : &state_in(record);
+  }
 
   // A state with vectors has a clear(), so that the next key can reuse their memory.
   void erase(std::uint32_t key) {
@@ -47,25 +51,20 @@ class key_map {
   // Calls visit(key, state) in no particular order. Some states may be blank.
   template <class Visit>
   void for_each(Visit visit) const {
-    index_->for_each([&](std::uint32_t key, std::uint32_t record) {
-      if (State* const state = state_at(record)) visit(key, *state);
-    });
+    index_->for_each([&](std::uint32_t key, std::byte* record) { visit(key, state_in(record)); });
   }
 
  private:
-  State* state_at(std::uint32_t record) const {
-    return record < records_ ? by_record_[record] : nullptr;
-  }
-  [[gnu::noinline]] void grow_to(std::uint32_t record) const {
-    for (; records_ <= record; ++records_) by_record_.push_back(&states_.emplace_back());
+  static_assert(alignof(State) <= key_index::part_alignment);
+
+  [[gnu::always_inline]] State& state_in(std::byte* record) const {
+    void* const part = record + offset_;
+    return *static_cast<State*>(part);
   }
 
   std::shared_ptr<key_index> index_;
+  std::size_t offset_;
   State blank_{};
-  // These grow on first use, also by a reader.
-  mutable std::uint32_t records_ = 0;
-  mutable std::vector<State*> by_record_;
-  mutable std::deque<State> states_;
 };
 
 }  // namespace lockmark::check

@@ -34,7 +34,7 @@ void lost_updates::server_counted(std::uint32_t key, std::uint64_t commits) {
 
 void lost_updates::forget(std::uint32_t key) {
   const key_state* const state = keys_.find(key);
-  if (state == nullptr) return;
+  if (state == nullptr || state->confirmed + state->doubtful == 0) return;
   forgotten_.confirmed += state->confirmed;
   forgotten_.doubtful += state->doubtful;
   forgotten_.replaced_twice += state->replaced_twice;

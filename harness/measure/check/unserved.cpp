@@ -160,8 +160,7 @@ void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   if (w.open.until_ns < e.at_ns) extend(w, k, e);
 }
 
-[[gnu::always_inline]] inline void unserved_log::move(std::uint32_t seat, step to,
-                                                      std::int64_t at_ns) {
+void unserved_log::move(std::uint32_t seat, step to, std::int64_t at_ns) {
   seat_state& s = seats_[seat];
   if (s.now == to) return;
   key_state& k = *s.key;
@@ -174,7 +173,7 @@ void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   update_watches(k, at_ns);
 }
 
-[[gnu::always_inline]] inline void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
+void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
   const bool is_evident = !shape_.hides_retries || k.was_tried || k[step::releasing] > 0;
   const bool is_wanted = k[step::asking] > 0 && k[step::holding] < permits_ && is_evident;
   wanted_keys_ += (is_wanted ? 1 : 0) - (std::exchange(k.is_wanted, is_wanted) ? 1 : 0);
@@ -198,8 +197,7 @@ void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   set_running(own, false, std::max(own.started_ns, at_ns - blind_ns), 0);
 }
 
-inline void unserved_log::set_running(watch& w, bool runs, std::int64_t at_ns,
-                                      std::int64_t requests) {
+void unserved_log::set_running(watch& w, bool runs, std::int64_t at_ns, std::int64_t requests) {
   if (std::exchange(w.is_running, runs) == runs) return;
   if (!runs) {
     w.open.waited_ns += at_ns - w.started_ns;

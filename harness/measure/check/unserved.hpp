@@ -88,7 +88,7 @@ class unserved_log {
   void began(std::uint32_t seat, const event& e);
   void failed(const seat_state& s, const event& e);
   void granted(const seat_state& s, const event& e);
-  void extend_for_waiters(watch& w, key_state& k, event e) const;
+  [[gnu::noinline]] void extend_for_waiters(watch& w, key_state& k, event e) const;
   std::uint64_t instance_bit(std::uint32_t client) const {
     return std::uint64_t{1} << (client / shape_.clients_per_instance % 64);
   }
@@ -97,8 +97,8 @@ class unserved_log {
   void update_watches(key_state& k, std::int64_t at_ns);
   static void set_running(watch& w, bool runs, std::int64_t at_ns, std::int64_t requests);
   static void note_doubt(key_state& k, std::int64_t from_ns, std::int64_t until_ns);
-  void extend(watch& w, key_state& k, const event& e) const;
-  void keep(const watch& w, unserved_scope scope);
+  [[gnu::noinline]] void extend(watch& w, key_state& k, const event& e) const;
+  [[gnu::noinline]] void keep(const watch& w, unserved_scope scope);
   bool is_beyond_chance(const unserved_interval& of_client) const;
 
   const shape shape_;

@@ -25,7 +25,9 @@ void coupling_meter::note_release(std::uint32_t client, std::int64_t at_ns) {
     examine(pending_.front(), sums_);
     pending_.pop_front();
   }
-  std::deque<std::int64_t>& times = releases_[client / clients_];
+  const std::size_t process = client / clients_;
+  if (process >= releases_.size()) releases_.resize(process + 1);
+  std::deque<std::int64_t>& times = releases_[process];
   times.push_back(at_ns);
   while (times.front() < at_ns - widest_ns - longest_control_ns) times.pop_front();
 }
@@ -41,8 +43,8 @@ void coupling_meter::note_wait(const long_wait& wait, double weight) {
 
 void coupling_meter::examine(const long_wait& wait, coupling& into) const {
   static const std::deque<std::int64_t> none;
-  const auto process = releases_.find(wait.client / clients_);
-  const std::deque<std::int64_t>& times = process == releases_.end() ? none : process->second;
+  const auto process = wait.client / clients_;
+  const std::deque<std::int64_t>& times = process < releases_.size() ? releases_[process] : none;
   const auto releases_until = [&times](std::int64_t at_ns) {
     return std::ranges::upper_bound(times, at_ns) - times.begin();
   };

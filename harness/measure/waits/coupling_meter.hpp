@@ -16,7 +16,7 @@
 
 #include <cstdint>
 #include <deque>
-#include <unordered_map>
+#include <vector>
 
 #include "harness/base/stats/random.hpp"
 #include "harness/measure/waits/profile.hpp"
@@ -54,8 +54,8 @@ class coupling_meter {
 
   const std::uint32_t clients_;
   bool is_listening_ = false;  // releases cost nothing until there is a long wait
-  std::unordered_map<std::uint32_t, std::deque<std::int64_t>> releases_;  // recent, by process
-  std::deque<long_wait> pending_;  // the window after their grant is still open
+  std::vector<std::deque<std::int64_t>> releases_;  // recent, by process
+  std::deque<long_wait> pending_;                   // the window after their grant is still open
   coupling sums_;
   stats::random_source chance_{1};
 };

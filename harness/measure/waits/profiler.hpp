@@ -116,11 +116,12 @@ class profiler {
     return clients_[check::seat_of(e, shape_.steps)];
   }
   void advance(key_state& k, std::int64_t at_ns);
-  void count_behind_dead(const key_state& k, std::int64_t passed_ns);
+  [[gnu::noinline]] void count_behind_dead(const key_state& k, std::int64_t passed_ns);
   void catch_up(client_state& c, std::int64_t at_ns);
-  void add_step(const check::event& e, const split& parts, double weight);
+  [[gnu::noinline]] void add_step(const check::event& e, const split& parts, double weight);
   void end_wait(client_state& c, const check::event& e, double weight);
-  void keep_as_slow(const client_state& c, const check::event& e, const split& parts);
+  [[gnu::noinline]] void keep_as_slow(const client_state& c, const check::event& e,
+                                      const split& parts);
   void end_release(client_state& c, std::int64_t at_ns);
 
   const shape shape_;
