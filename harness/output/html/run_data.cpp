@@ -113,7 +113,7 @@ void add_figures(const subject& s, json& data) {
   };
   data["tps"] = r.cell("tps");
   data["success"] = r.cell("success_rate");
-  data["attempts"] = r.samples();
+  data["attempts"] = r.samples() + (s.run.earlier.success_omits_dropped ? 0 : s.run.counts.dropped);
   data["p50"] = entry(0.5);
   data["p99"] = entry(0.99);
   data["quantiles"] = quantile_rows(s);
