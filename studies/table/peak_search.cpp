@@ -27,6 +27,8 @@ constexpr double share_of_best = 0.98;
 // Clients move in waves, so a window can hold one cycle of each more or less than its share.
 constexpr std::uint64_t cycles_per_client_in_trial = 8;
 constexpr std::uint64_t cycles_per_client = 16;
+constexpr duration longest_trial = std::chrono::milliseconds{600};
+constexpr duration least_trial_warmup = std::chrono::milliseconds{40};
 // A load thread that is busy for this share of the server's idle time may be why it was idle.
 constexpr double busy_thread_share = 0.5;
 
@@ -144,9 +146,11 @@ std::vector<std::string> peak_settings(const config::job& usual, std::uint64_t c
   std::vector<std::string> set{fmt::format("load.clients={}", clients / usual.instances),
                                fmt::format("stop.samples={}", samples)};
   if (!is_trial) return set;
-  set.insert(set.end(), {"stop.duration=600ms", "floor=0s"});
   // Trials only have to rank the numbers of clients.
-  set.push_back("warmup=" + config::print_duration(usual.warmup / 4));
+  const duration length = std::min<duration>(usual.stop_duration * 3 / 5, longest_trial);
+  const duration warmup = std::max(usual.warmup / 4, std::min(usual.warmup, least_trial_warmup));
+  set.insert(set.end(), {"stop.duration=" + config::print_duration(length), "floor=0s",
+                         "warmup=" + config::print_duration(warmup)});
   return set;
 }
 

@@ -152,6 +152,15 @@ std::vector<std::string> lengths_of(const table_line& l) {
           "floor=100ms"};
 }
 
+// The runs of a row differ mostly because the machine's speed changes between them, which a longer
+// run does not average out. Only the p99 of a hot key needs all of its samples. A warm-up can take
+// up to three times as long as it says here.
+std::vector<std::string> lengths_in_overview(const table_line& l) {
+  const bool alone = l.scenario == "one_client";
+  return {"stop.samples=380", alone ? "stop.duration=300ms" : "stop.duration=500ms",
+          "stop.at_most=5s", alone ? "warmup=50ms" : "warmup=100ms", "floor=30ms"};
+}
+
 }  // namespace
 
 report::layout table_options::layout() const {
@@ -359,7 +368,12 @@ std::vector<table_line> lines_of(const catalogue& known, const table_options& g,
 std::vector<std::string> defaults_of(const table_options& g, const table_line& l,
                                      std::string_view form, double per_s) {
   std::vector<std::string> set;
-  if (g.scenarios.empty() && g.preset.empty()) set = lengths_of(l);
+  // The runtime of an external client needs the longer runs to warm up.
+  if (g.layout() == report::layout::overview && backend_of(l.lock->name) != "exec") {
+    set = lengths_in_overview(l);
+  } else if (g.scenarios.empty() && g.preset.empty()) {
+    set = lengths_of(l);
+  }
   if (!g.preset.empty()) set = {fmt::format("stop.samples={}", preset_samples), "floor=100ms"};
   // On a hot key, holds limit the rate, so it is level at once.
   if (g.scenarios.empty() && has_jvm_client(l) && l.scenario != report::hot_key_scenario &&

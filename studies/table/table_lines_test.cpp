@@ -266,8 +266,8 @@ TEST(table_lines, of_a_quick_table_are_closed_loops_of_the_usual_locks) {
     EXPECT_THAT(set, Not(Contains("load.loop=poisson")));
     // A p99 needs 368.
     EXPECT_THAT(set, Contains("stop.samples=380"));
-    EXPECT_THAT(set,
-                Contains(l.scenario == "one_client" ? "stop.duration=300ms" : "stop.duration=1s"));
+    EXPECT_THAT(
+        set, Contains(l.scenario == "one_client" ? "stop.duration=300ms" : "stop.duration=500ms"));
   }
 }
 
