@@ -144,7 +144,7 @@ class accountant {
 
   void book_stalls() {
     const double stalled =
-        std::max(r_.self.frozen.share, noise::share_above(&r_.hiccup, noise::time_slice_ns));
+        std::max(r_.self.frozen.share, noise::delays(r_.hiccup).share_above(noise::time_slice_ns));
     if (const noise::range& range = r_.verdict.range; stalled > 0 && !was_stopped(r_) &&
                                                       !has(finding_type::starved) &&
                                                       !has(finding_type::generator_cpu)) {
@@ -287,7 +287,7 @@ class accountant {
         r_.job.arrives_by_rate() && !r_.verdict.saturated && r_.totals.counts.not_granted() == 0;
     if (has(finding_type::starved) && !slow && !has_kept_up) return book_starvation();
     std::optional<cause> cpu = saturated_server(r_);
-    if (!cpu && (has(finding_type::generator_cpu) || has(finding_type::near_floor))) {
+    if (!cpu && has(finding_type::generator_cpu)) {
       cpu = cause{cause_kind::load_generator, msg<"bottleneck_generator">(),
                   resource::load_generator};
     }

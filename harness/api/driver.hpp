@@ -237,7 +237,8 @@ struct instance {
   std::function<void(std::string_view text)> on_conflict = [](std::string_view) {};
   // For a session that chooses a node for each request, and whose requests never wait for a key.
   // Called on its loop when a request to that node ("HOST:PORT") ends. May be null.
-  std::function<void(std::string_view node, time_point sent, bool failed)> on_request{};
+  std::function<void(std::string_view node, time_point sent, time_point ended, bool failed)>
+      on_request{};
 
   std::uint32_t instances = 1;  // in the whole run
   connection_mode connections{};

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 
 namespace lockmark {
 
@@ -22,9 +24,9 @@ void key_space::append_name(std::string& out, std::uint32_t key) const {
     out += listed_.at(key);
     return;
   }
-  const fmt::format_int digits(key);
-  out += 'k';
-  out.append(digits.data(), digits.size());
+  std::array<char, sizeof "k4294967295"> name{'k'};
+  const char* const end = std::to_chars(&name[1], name.data() + name.size(), key).ptr;
+  out.append(name.data(), static_cast<std::size_t>(end - name.data()));
 }
 
 std::string key_space::name(std::uint32_t key) const {

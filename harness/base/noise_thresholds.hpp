@@ -11,12 +11,20 @@ inline constexpr double time_slice_ns = 1e7;
 inline constexpr double least_steal = 0.02;
 // If lockmark was the limit, its share of the time is unknown, and is assumed to be at most this.
 inline constexpr double largest_loss = 0.9;
+// The wait for a load thread is small if it is at most this share of a call.
+inline constexpr double small_lag_share = 0.1;
+// A wait that is shorter than a usual wake-up counts only if the thread has a lasting queue: on
+// average one request, or this share of its clients.
+inline constexpr double lasting_queue_share = 0.15;
 // A queue is assumed to be idle for at least this share of the time, so that a backlog ends.
 inline constexpr double least_spare_share = 0.01;
 
 // The rate of stalls comes from samples, and the server's own queue is unknown. This factor covers
 // both.
 inline constexpr double safety_factor = 1.5;
+// A request waits about as long to be sent as its reply waits to be read, but only the reply's wait
+// is measured.
+inline constexpr double lag_factor = 2 * safety_factor;
 // A stall delays a cycle only if it covers one of these: the grant, the end of the hold, the reply
 // to the release, and the end of the think time.
 inline constexpr double wakes_per_cycle = 4;

@@ -36,10 +36,12 @@ enum class series : std::uint8_t {
   pipe,       // subtracted from response and service: to and from a client's process; 0: unknown
   renewal,    // from when a renewal was due to the server's answer
   pool_wait,  // of each request for a pooled connection; part of service, release or renewal
+  // For how long each due attempt and each reply waited for the load thread, which was busy.
+  thread_lag,
 };
-inline constexpr std::array<std::string_view, 10> series_names{
-    "response", "service",  "timer_lag", "queue_lag", "hold",
-    "release",  "loop_lag", "pipe",      "renewal",   "pool_wait"};
+inline constexpr std::array<std::string_view, 11> series_names{
+    "response", "service", "timer_lag", "queue_lag", "hold",      "release",
+    "loop_lag", "pipe",    "renewal",   "pool_wait", "thread_lag"};
 
 // A time in which a worker did nothing, though it was to wake every few milliseconds.
 struct freeze {
@@ -145,8 +147,10 @@ struct interval {
   }
 
   node_totals& of_node(std::string_view address) {
-    const auto known = nodes.find(address);
-    return known != nodes.end() ? known->second : nodes[std::string(address)];
+    for (auto& [known, node] : nodes) {
+      if (known == address) return node;
+    }
+    return nodes[std::string(address)];
   }
 
   void merge(const interval& other) {

@@ -16,6 +16,7 @@ namespace {
 std::atomic<std::int64_t> allocations = 0;
 std::atomic<std::int64_t> system_calls = 0;
 thread_local bool is_load_thread = true;
+std::atomic<std::int64_t> send_cost_ns;  // CPU time that throttles a load thread
 
 void* counted_malloc(std::size_t bytes) noexcept {
   if (is_load_thread) ++allocations;
@@ -52,11 +53,20 @@ COUNTED(read);
 COUNTED(recv);
 COUNTED(recvfrom);
 COUNTED(recvmsg);
-COUNTED(send);
 COUNTED(sendmsg);
 COUNTED(sendto);
 COUNTED(timerfd_settime);
 COUNTED(write);
+
+extern "C" long __real_send(long, long, long, long);
+extern "C" long __wrap_send(long a, long b, long c, long d) {
+  if (is_load_thread) {
+    ++system_calls;
+    const std::int64_t until_ns = send_cost_ns == 0 ? 0 : lockmark::thread_cpu_ns() + send_cost_ns;
+    while (until_ns > 0 && lockmark::thread_cpu_ns() < until_ns) continue;
+  }
+  return __real_send(a, b, c, d);
+}
 // NOLINTEND
 
 namespace lockmark::cli {
@@ -110,6 +120,25 @@ TEST(cycle_cost, of_a_connection_per_client) {
   EXPECT_LT(cost.allocations, 0.5);
   EXPECT_GT(cost.system_calls, 3.9);
   EXPECT_LT(cost.system_calls, 8);
+}
+
+// The thread can make 1,000 cycles per second, and the server many times that.
+TEST(throttled_load_thread, leaves_only_bounds) {
+  is_load_thread = false;
+  send_cost_ns = 500'000;
+  for (const char* load : {"clients: 2", "clients: 32", "clients: 32, think: 10ms",
+                           "clients: 500, loop: poisson, rate: 850/s"}) {
+    const run::result r = run_on_redis(
+        config::parse_job(std::string("lock: redis/set_nx_px\nload: {instances: 1, threads: 1, ") +
+                              load + "}\nkeys: own\nwait: 20s\nwarmup: 100ms\nfloor: 0s\n" +
+                              "connections: per_client\nstop: {samples: 1000, at_most: 5m}\n",
+                          "job"),
+        [] {});
+    EXPECT_GT(run::share_lost_to_threads(r.self), 0) << load;
+    EXPECT_EQ(r.verdict.range.marks_from, 0.5) << load;
+    EXPECT_TRUE(r.verdict.range.marks_tps || r.job.arrives_by_rate()) << load;
+  }
+  send_cost_ns = 0;
 }
 
 }  // namespace

@@ -69,6 +69,12 @@ class Causes(Commands):
         seen = self.play("noisy_run", [*range(80), 189, 379, 60337])
         self.assertGreaterEqual(seen["plain"], 0.95 * seen["mild"], seen)
 
+    def test_no_run_that_the_load_generator_limited_passes_as_exact(self):
+        seen = self.play("slow_generator", range(40))
+        self.assertGreaterEqual(seen["light exact"], 16, seen)
+        self.assertGreaterEqual(seen["heavy bound"], 10, seen)
+        self.play("shared_core", range(12))
+
     def test_clear_questions_get_an_answer_on_a_mildly_noisy_host(self):
         seen = self.play("noisy_gate", range(4)) + self.play("noisy_capacity", range(6))
         self.assertEqual(seen["answered"], seen["asked"], seen)

@@ -94,13 +94,19 @@ class simulated_run {
   void read_host(run::result& r) const {
     using namespace std::chrono_literals;
     const json& host = world_.at("host");
-    r.harness_cpu = r.busiest_worker = 0;
+    r.harness_cpu = 0;
+    r.busiest_worker = to_seconds(time_.spent()) / std::max(1e-9, r.server_counted_s);
     r.self.steal = host.value("steal", 0.0);
     r.self.cpu_waiting.reset();
     r.self.times_throttled = 0;
     if (host.value("starved", false)) {
       r.self.other_programs_cores = r.self.run_queue_cores = 1.5;
       r.self.sharing = {2, 0.5, r.window_s()};
+    }
+    if (host.contains("shared_core")) {
+      r.harness_cpu = r.busiest_worker = host.at("shared_core");
+      r.self.run_queue_cores = 0.7;
+      r.self.sharing = {1, 1, r.window_s()};
     }
     if (r.window_ns <= 0) return;
     run::hiccup_count meter(from_ns(window_.start_ns), 1ms, window_);

@@ -10,9 +10,10 @@ namespace {
 
 class model_session final : public session {
  public:
-  model_session(model_server& server, process& in, instance who, std::uint32_t first_client,
-                std::uint32_t participant)
+  model_session(model_server& server, scheduler& time, process& in, instance who,
+                std::uint32_t first_client, std::uint32_t participant)
       : server_(server),
+        time_(time),
         process_(in),
         who_(std::move(who)),
         first_client_(first_client),
@@ -73,6 +74,7 @@ class model_session final : public session {
 
   task<outcome<nothing>> send(operation what, request r, std::uint64_t* token) {
     ++calls_;
+    time_.spend(server_.client_cpu_time());
     signal replied(process_.events);
     call& c = server_.send({.what = what,
                             .client = first_client_ + r.client,
@@ -80,9 +82,12 @@ class model_session final : public session {
                             .asked = r,
                             .sent = process_.events.now(),
                             .node = server_.routes_keys() ? server_.node_of(r.key) : node_});
-    c.on_reply = [this, &replied] {
-      replied.set();
-      process_.wake();
+    c.on_reply = [this, &c, &replied] {
+      time_.when_polled([this, &c, &replied] {
+        if (c.returned) return;
+        replied.set();
+        process_.wake();
+      });
     };
     const bool is_in_time = co_await replied.wait_until(r.answer_by());
     c.on_reply = nullptr;
@@ -90,7 +95,7 @@ class model_session final : public session {
     c.returned = process_.events.now();
     const bool has_failed = c.reply.in_doubt() || c.reply.refused(refusal::unavailable);
     if (server_.routes_keys() && who_.on_request)
-      who_.on_request(server_.address_of(c.node), c.sent, has_failed);
+      who_.on_request(server_.address_of(c.node), c.sent, process_.events.now(), has_failed);
     if (has_failed) {
       who_.on_error((server().empty() ? "model" : server()) +
                     (is_in_time ? ": connection failed" : ": no reply"));
@@ -99,6 +104,7 @@ class model_session final : public session {
   }
 
   model_server& server_;
+  scheduler& time_;
   process& process_;
   const instance who_;
   const std::uint32_t first_client_;
@@ -126,7 +132,7 @@ class model_driver final : public driver {
     const std::uint32_t first_client = who.number * clients_;
     // The probes do not use the link of any participant.
     const std::uint32_t link = &l == controller_ ? participants_ : who.number % participants_;
-    co_return std::make_unique<model_session>(server_, time_.process_of(l), std::move(who),
+    co_return std::make_unique<model_session>(server_, time_, time_.process_of(l), std::move(who),
                                               first_client, link);
   }
 

@@ -22,6 +22,7 @@ model_server::model_server(scheduler& time, const json& settings, std::uint64_t 
       prefers_readers_(settings.value("readers", "") == "first"),
       binds_connections_(settings.value("binds_connections", false)),
       session_timeout_(seconds_in(settings.value("session_timeout", 0.0))),
+      client_cpu_time_(seconds_in(settings.value("client_cpu", 0.0))),
       nodes_(settings.value("nodes", 1)),
       routes_keys_(settings.value("routes_keys", false)),
       bad_node_(settings.value("bad_node", json())),

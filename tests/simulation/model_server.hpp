@@ -59,6 +59,7 @@ class model_server {
 
   // Whether a pooled connection stays with its client until the release, as in SQL.
   bool binds_connections() const { return binds_connections_; }
+  duration client_cpu_time() const { return client_cpu_time_; }  // of each call
   bool has_sessions() const { return session_timeout_ > duration{}; }
   // Whether each key has a node, as in Redis Cluster. Otherwise each instance has one.
   bool routes_keys() const { return routes_keys_; }
@@ -121,6 +122,7 @@ class model_server {
   const bool prefers_readers_;  // otherwise a reader queues behind a waiting writer
   const bool binds_connections_;
   const duration session_timeout_;  // 0: it has leases instead
+  const duration client_cpu_time_;
   const std::uint32_t nodes_;
   const bool routes_keys_;
   const json bad_node_;

@@ -42,10 +42,10 @@ def draw_healthy_job(draw, lock):
     return {"load": load, "keys": keys, "hold": hold}
 
 
-def check_ranges(noisy, quiet):
+def check_ranges(noisy, quiet, small=1.03):
     """A value is either marked or close to the true one, and its range includes the true one."""
     noise = noisy["verdict"]["noise"]
-    by_chance = 1.03 + 2 / quiet["samples"] ** 0.5
+    by_chance = small + 2 / quiet["samples"] ** 0.5
     if noisy["tps"] * by_chance * (noise["tps_gain"] if noise["marks_tps"] else 1) < quiet["tps"]:
         yield f"range: TPS {noisy['tps']:.1f} x {noise['tps_gain']:.2f}, but {quiet['tps']:.1f}"
     best = {entry["q"]: entry["value_ns"] for entry in noise["best_latencies"]}
@@ -55,7 +55,7 @@ def check_ranges(noisy, quiet):
             continue
         is_marked = seen["q"] >= (noise["marks_from_quantile"] or 2)
         lowest = min(seen["low_ns"], best[seen["q"]]) if is_marked else seen["low_ns"]
-        if lowest > 1.15 * true["high_ns"] + 250_000:
+        if lowest > max(1.15, small) * true["high_ns"] + 250_000:
             yield f"range: q{seen['q']} is at least {lowest} ns, but {true['high_ns']} at most"
 
 
@@ -79,6 +79,55 @@ def play_run(draw, seed, play):
     if kinds[0] in ("server", "unknown", "outage") and kinds[0] != kinds[1]:
         problems.append(f"cause: {noisy['verdict']['bottleneck']['text']}")
     return problems, [] if seed % 2 else ["mild", "plain" if grade == "pass" else headline]
+
+
+def play_slow_generator(draw, seed, play):
+    """Each call costs the load thread CPU time. Even seeds need at most a tenth of what it has."""
+    rtt = draw.choice([0.002, 0.01])
+    cpu = rtt / draw.choice([25, 100])
+    demand = draw.uniform(0.3, 1.3) if seed % 2 else draw.uniform(0.02, 0.1)
+    rate = demand / (2 * cpu)
+    hold, keys = draw.choice([0, rtt, 5 * rtt]), draw.choice(["own", "uniform(100000)"])
+    busy = rate * (2 * rtt + hold)
+    load = draw.choice([
+        {"clients": max(2, round(busy)), "think": f"exponential({rtt}s)"},
+        {"clients": max(2, round(busy * (draw.choice([1, 4]) if seed % 2 else 1)))},
+        {"clients": round(4 * busy) + 16, "loop": draw.choice(["open", "poisson"]),
+         "rate": f"{rate:.0f}/s"}])
+    job = {"load": {"instances": 1, **load}, "keys": keys, "hold": f"{hold}s",
+           "warmup": f"{20 * rtt}s", "stop": {"duration": f"{200 * rtt}s"}}
+    lock = {**draw_lock(draw), "rtt": rtt, "service": cpu / 100}
+    limited, true = (play(run_case(seed, job, {**lock, "client_cpu": each}, {})).saved("run.json")
+                     for each in (cpu, 0))
+    verdict = limited["verdict"]
+    # The cost of a client's own call and a small lag together are below a fifth.
+    problems = list(check_ranges(limited, true, small=1.2)) if verdict["valid"] else []
+    if verdict["valid"] and verdict["saturated"]:
+        problems.append(f"saturated: the lock is blamed at {demand:.2f} of the generator's limit")
+    if not verdict["valid"] and demand < 0.9:
+        problems.append(f"invalid: {verdict['reasons']} at {demand:.2f} of the generator's limit")
+    if verdict["bound"] and verdict["noise"]["source"] != "load_generator":
+        problems.append(f"source: the host is blamed for {verdict['reasons']}")
+    kind = "invalid" if not verdict["valid"] else "bound" if verdict["bound"] else "exact"
+    return problems, [f"{'heavy' if seed % 2 else 'light'} {kind}"]
+
+
+def play_shared_core(draw, seed, play):
+    """lockmark takes a share of the server's only core, so no reply waits for a load thread."""
+    share, service = draw.uniform(0.2, 0.5), draw.choice([0.0002, 0.001])
+    load = draw.choice([{"clients": 32},
+                        {"clients": 200, "loop": "poisson", "rate": f"{0.45 / service:.0f}/s"}])
+    job = {"load": {"instances": 1, **load}, "keys": "uniform(100000)", "hold": "0s",
+           "warmup": "200ms", "stop": {"duration": "2s"}}
+    lock = {**draw_lock(draw), "rtt": 0.0004}
+    limited, true = (
+        play(run_case(seed, job, {**lock, "service": each}, host)).saved("run.json")
+        for each, host in ((service / (1 - share), {"shared_core": share}), (service, {})))
+    verdict = limited["verdict"]
+    problems = list(check_ranges(limited, true, small=1.2)) if verdict["valid"] else []
+    if verdict["noise"]["source"] != "load_generator":
+        problems.append(f"source: lockmark is not named in {verdict['reasons']}")
+    return problems, ["played"]
 
 
 def play_gate(draw, seed, play):

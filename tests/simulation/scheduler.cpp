@@ -1,6 +1,7 @@
 #include "tests/simulation/scheduler.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/base/async/scope.hpp"
 #include "harness/base/invariant.hpp"
@@ -23,6 +24,23 @@ void scheduler::stall_host(time_point from, time_point until) {
   at(from, [this, until] { stalled_until_ = std::max(stalled_until_, until); });
 }
 
+void scheduler::spend(duration cpu_time) {
+  if (cpu_time == duration{}) return;
+  const time_point until = now() + cpu_time;
+  is_computing_ = true;
+  while (!actions_.empty() && actions_.begin()->first <= until) {
+    clock_.advance_to(actions_.begin()->first);
+    actions_.extract(actions_.begin()).mapped()();
+  }
+  is_computing_ = false;
+  clock_.advance_to(until);
+  spent_ += cpu_time;
+}
+
+void scheduler::when_polled(std::function<void()> action) {
+  is_computing_ ? unread_.push_back(std::move(action)) : action();
+}
+
 time_point scheduler::next_turn_of(const process& p) const {
   return p.is_paused || p.is_dead ? time_point::max() : std::max(p.due, stalled_until_);
 }
@@ -42,6 +60,7 @@ void scheduler::run(process& in, task<void> main) {
     for (process& p : processes_) {
       if (next_turn_of(p) <= now()) p.due = p.events.run_due().value_or(time_point::max());
     }
+    for (const auto& action : std::exchange(unread_, {})) action();
   }
   running.rethrow_failure();
 }

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <vector>
 
 #include "harness/base/async/loop.hpp"
 
@@ -33,6 +34,11 @@ class scheduler {
   process& process_of(const loop& events);
   void at(time_point when, std::function<void()> action);
   void stall_host(time_point from, time_point until);
+  // The running process computes for this long, while the model's actions go on.
+  void spend(duration cpu_time);
+  // Runs `action` as soon as no process is computing.
+  void when_polled(std::function<void()> action);
+  duration spent() const { return spent_; }
 
   // Returns when `main` has ended, and rethrows its exception.
   void run(process& in, task<void> main);
@@ -45,6 +51,9 @@ class scheduler {
   std::deque<process> processes_;
   std::multimap<time_point, std::function<void()>> actions_;
   time_point stalled_until_{};
+  duration spent_{};
+  bool is_computing_ = false;
+  std::vector<std::function<void()>> unread_;
 };
 
 }  // namespace lockmark::simulation

@@ -32,6 +32,8 @@ from record import Record
 # These draw their own cases, and have their own oracles.
 EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play_gate,
                "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
+               "slow_generator": noisy_hosts.play_slow_generator,
+               "shared_core": noisy_hosts.play_shared_core,
                "root_cause": planted_causes.play_root_cause,
                "peak": peaks.play_peak, "write": writes.play_run,
                "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape,

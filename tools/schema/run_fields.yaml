@@ -418,6 +418,9 @@ durations: Distributions of the other durations that lockmark measures.
 durations.hold: The time from the grant until the release was sent.
 durations.release: The time from sending a release to receiving its reply.
 durations.timer_lag: How late the load generator started attempts for which a client was free.
+durations.thread_lag?:
+  How long due attempts and replies waited because their load thread was busy. The wait of a reply
+  is estimated from the times at which the thread polled its connections. Added in 1.25.
 durations.queue_lag: How long attempts waited because all clients were busy.
 durations.loop_lag: How late the load threads woke up for their periodic timer.
 durations.hiccup: How late an idle thread woke up. This measures the machine's scheduling delays.

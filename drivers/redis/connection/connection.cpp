@@ -200,6 +200,13 @@ outcome<reply> connection::judged(link& on, const reply& r) {
   throw no_server(answered_with_error(on.where().name(), name_of_command(out_), r));
 }
 
+void connection::note_request(const link& on, time_point sent, bool failed) const {
+  if (at_ == nullptr) return;
+  const time_point read =
+      on.shared() != nullptr ? on.shared()->last_received() : on.last_received();
+  at_->report_request(on, sent, failed ? loop_.now() : read, failed);
+}
+
 void connection::note_failure(std::string cause, errors treatment) {
   failure_ = std::move(cause);
   if (treatment == errors::throw_them && at_ != nullptr) at_->report_error(failure_);

@@ -211,9 +211,7 @@ class connection {
   refusal unavailable(std::error_code error, errors treatment);
   // Records the cause of a failed exchange, and reports it unless the caller handles errors.
   void note_failure(std::string cause, errors treatment = errors::throw_them);
-  void note_request(const link& on, time_point sent, bool failed) const {
-    if (at_ != nullptr) at_->report_request(on, sent, failed);
-  }
+  void note_request(const link& on, time_point sent, bool failed) const;
   task<reply> probe_sent(time_point deadline, duration patience);
   // Throws no_server if this is no answer to the command in out_.
   void demand_shape(const link& on, const reply& r) const;

@@ -70,8 +70,8 @@ class topology_cache {
     on_error_ = who.on_error;
     on_request_ = who.on_request;
   }
-  void report_request(const link& on, time_point sent, bool failed) const {
-    if (on_request_) on_request_(on.address(), sent, failed);
+  void report_request(const link& on, time_point sent, time_point ended, bool failed) const {
+    if (on_request_) on_request_(on.address(), sent, ended, failed);
   }
   void report_error(std::string_view text) const {
     if (on_error_) on_error_(text);

@@ -122,6 +122,7 @@ class lock_session : public session {
     }
     for (std::uint32_t i = 0; i < who.clients; ++i) {
       owners_.push_back(fmt::format("{}:{}", who.id, i + 1));
+      names_.push_back({run.stem});
     }
   }
 
@@ -165,14 +166,15 @@ class lock_session : public session {
  protected:
   connection& client(const request& r, std::size_t place = 0) { return *clients_[place][r.client]; }
   std::size_t places() const { return clients_.size(); }
-  // The name of the request's lock. It stays valid until this is called for another key.
+  // The name of the request's lock. It stays valid until its client asks for another key.
   const std::string& key(const request& r) const {
-    if (r.key != named_key_) {
-      named_key_ = r.key;
-      name_.erase(run_.stem.size());
-      run_.keys.append_name(name_, r.key);
+    named_key& last = names_[r.client];
+    if (last.key != r.key) {
+      last.key = r.key;
+      last.name.erase(run_.stem.size());
+      run_.keys.append_name(last.name, r.key);
     }
-    return name_;
+    return last.name;
   }
   // "<instance id>:<client, from 1>", the field of Redisson's hash.
   const std::string& owner(const request& r) const { return owners_[r.client]; }
@@ -216,8 +218,11 @@ class lock_session : public session {
   std::optional<connection_pool> work_pool_;                       // connects when it is used
   std::deque<connection> workers_;             // by client, if there is such a pool
   std::shared_ptr<sentinel_watch> sentinels_;  // under Sentinel, while connected
-  mutable std::string name_ = run_.stem;
-  mutable std::optional<std::uint32_t> named_key_;
+  struct named_key {
+    std::string name;
+    std::optional<std::uint32_t> key{};
+  };
+  mutable std::vector<named_key> names_;  // by client
   std::vector<std::string> owners_;
   instance who_;  // until it is connected
 };

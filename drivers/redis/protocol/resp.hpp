@@ -137,6 +137,12 @@ inline std::string_view name_of_command(std::string_view command) {
 struct reply {
   enum class kind : std::uint8_t { nil, status, error, integer, text, array };
 
+  reply() = default;
+  reply(const reply&) = default;
+  [[gnu::always_inline]] reply(reply&& from) noexcept { take(from); }
+  reply& operator=(const reply&) = default;
+  reply& operator=(reply&&) = default;
+
   bool is(kind k) const { return what == k; }
   // An error that begins with this word: "NOSCRIPT No matching script".
   bool is_error(std::string_view word) const;

@@ -62,7 +62,8 @@ stored::run_record::durations_section durations_section(const result& r) {
           .pipe = of(series::pipe),
           .renewal = of(series::renewal),
           .pool_wait = of(series::pool_wait),
-          .hiccup = distribution_section(r.hiccup)};
+          .hiccup = distribution_section(r.hiccup),
+          .thread_lag = of(series::thread_lag)};
 }
 
 // Shares of the time of the checked keys together. On one key with constant demand,

@@ -720,7 +720,9 @@ struct run_record {
   } quantiles;
   struct durations_section {
     distribution hold, release, timer_lag, queue_lag, loop_lag, pipe, renewal, pool_wait, hiccup;
-    LOCKMARK_FIELDS(hold, release, timer_lag, queue_lag, loop_lag, pipe, renewal, pool_wait, hiccup)
+    distribution thread_lag;
+    LOCKMARK_FIELDS(hold, release, timer_lag, thread_lag, queue_lag, loop_lag, pipe, renewal,
+                    pool_wait, hiccup)
   } durations;
   waits_section waits;
   struct handoff_section {

@@ -43,6 +43,21 @@ TEST_F(simulated, sleepers_wake_in_order) {
   EXPECT_EQ(clock.now(), time_point{1h});
 }
 
+task<void> work_at(loop& l, simulated_clock& clock, duration at, std::vector<duration>& waits) {
+  co_await l.sleep_until(time_point{at});
+  waits.push_back(l.now() - l.ready_since());
+  clock.advance(4ms);
+}
+
+// The loop cannot know that the third event came at 12 ms, only that it came after 10 ms.
+TEST_F(simulated, estimates_how_long_an_event_waited_for_the_thread) {
+  std::vector<duration> waits;
+  scope s{l};
+  for (const duration at : {10ms, 10ms, 12ms, 100ms}) s.spawn(work_at(l, clock, at, waits));
+  l.run();
+  EXPECT_EQ(waits, (std::vector<duration>{0ms, 4ms, 8ms, 0ms}));
+}
+
 task<void> wait_and_note(signal& s, time_point deadline, std::vector<bool>& notes) {
   notes.push_back(co_await s.wait_until(deadline));
 }

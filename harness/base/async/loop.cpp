@@ -1,12 +1,15 @@
 #include "harness/base/async/loop.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "harness/base/async/signal.hpp"
 
 namespace lockmark {
 
-loop::loop(const real_clock& clock) : clock_(clock), context_(1), alarm_(context_) {}
+// Other threads only post to the context, so its sockets need no mutexes.
+loop::loop(const real_clock& clock)
+    : clock_(clock), context_(ASIO_CONCURRENCY_HINT_UNSAFE_IO), alarm_(context_) {}
 
 loop::loop(simulated_clock& clock, std::uint32_t seed)
     : clock_(clock),
@@ -40,6 +43,7 @@ void loop::run_simulated() {
 }
 
 std::optional<time_point> loop::run_due() {
+  begin_round();  // also if other loops have made work for this one while it could not run
   timers_.fire_due(now());
   for (context_.restart(), ++turn_; context_.poll_one() > 0; ++turn_) context_.restart();
   return timers_.earliest();
@@ -58,11 +62,37 @@ task<void> loop::yield() {
   co_await next_round{{}, this};
 }
 
+// Asio polls before it runs a posted handler, so the handler of post_ready() marks the end of a
+// round. The events that this poll finds arrived at some time since the previous one, and on
+// average in the middle. If the thread slept before the next event, that event has not waited. Asio
+// does not report a sleep, so the idle time shortens the estimated wait until none is left.
+void loop::begin_round() {
+  const time_point at = now();
+  const duration idle = at - finished_;
+  const duration waited = finished_ - between_polls_ - idle;
+  ready_since_ = at - std::max(waited, duration::zero());
+  round_began_ = polled_ + idle;
+  in_round_ = true;
+  if (!posted_) post_ready();
+}
+
+void loop::note_poll() {
+  polled_ = finished_ = now();
+  between_polls_ = round_began_ + ((polled_ - round_began_) / 2);
+  round_began_ = polled_;
+  in_round_ = false;
+}
+
 void loop::post_ready() {
   posted_ = true;
   post([this] {
     posted_ = false;
+    note_poll();
+    if (ready_.empty()) return;
+    in_round_ = true;
     run_ready();
+    in_round_ = false;
+    finished_ = now();
   });
 }
 
@@ -93,12 +123,19 @@ void loop::arm(time_point when) {
   alarm_at_ = when;
   alarm_.expires_at(when - skipped_);
   alarm_.async_wait([this](const std::error_code& error) {
-    if (error) return;
-    alarm_at_ = time_point::max();
-    timers_.fire_due(now());
-    const auto next = timers_.earliest();
-    if (next && *next < alarm_at_) arm(*next);
+    if (!error) ring();
   });
+}
+
+// An arrival passes from the dispatcher to a client, and from there to a shared connection. These
+// steps run before the alarm is armed again, so that it is armed once and does not delay them.
+void loop::ring() {
+  constexpr int steps_of_an_arrival = 3;
+  alarm_at_ = time_point::min();
+  timers_.fire_due(now());
+  for (int step = 0; step < steps_of_an_arrival; ++step) resume_ready();
+  alarm_at_ = time_point::max();
+  if (const auto next = timers_.earliest()) arm(*next);
 }
 
 }  // namespace lockmark

@@ -31,6 +31,9 @@ class loop {
   loop& operator=(const loop&) = delete;
 
   time_point now() const { return clock_.now() + skipped_; }
+  // An estimate of when the reply or the timer that is being handled became ready. Since then, it
+  // has waited for this thread.
+  time_point ready_since() const { return ready_since_; }
   asio::io_context& context() { return context_; }
 
   // Grows whenever the loop switches to something else: equal before and after a co_await that did
@@ -59,11 +62,13 @@ class loop {
   // Resumes a suspended coroutine after the current one. On the loop's thread.
   void resume(std::coroutine_handle<> suspended) {
     ready_.push_back(suspended);
+    if (!in_round_) begin_round();
     if (!posted_) post_ready();
   }
 
   // Resumes it at once, from a handler of this loop's context.
   void resume_now(std::coroutine_handle<> suspended) {
+    if (!in_round_) begin_round();
     ++turn_;
     suspended.resume();
   }
@@ -73,6 +78,9 @@ class loop {
   void resume_ready() {
     if (!ready_.empty() && running_.empty()) run_ready();
   }
+
+  // For a handler that polls descriptors itself, each time that it has done so again.
+  void note_poll();
 
   // Moves this loop's time forward, so that the deadlines of its pending calls pass early. Its
   // times then differ from those of other loops, so use this only to abandon the loop's work.
@@ -87,6 +95,8 @@ class loop {
  private:
   friend class scope;
   void arm(time_point when);
+  void ring();
+  void begin_round();
   void post_ready();
   void run_ready();
   void run_simulated();
@@ -109,6 +119,14 @@ class loop {
   std::minstd_rand random_;
   std::size_t live_tasks_ = 0;
   std::uint64_t turn_ = 0;
+
+  // A round handles the events of one poll; see begin_round().
+  bool in_round_ = false;
+  time_point round_began_;
+  time_point polled_;         // at the end of the previous round
+  time_point between_polls_;  // that one and the one before it
+  time_point finished_;       // when the thread had handled the previous round
+  time_point ready_since_;
 };
 
 }  // namespace lockmark

@@ -76,6 +76,7 @@ class socket_watch::poller final : public asio::execution_context::service {
       std::array<epoll_event, enough> happened;
       const int count = epoll_wait(epoll_.native_handle(), happened.data(), enough, 0);
       if (count <= 0) return;
+      if (told > 0) loop_->note_poll();
       for (int i = 0; i < count; ++i) tell(happened[static_cast<std::size_t>(i)]);
       told += count;
     }

@@ -57,6 +57,13 @@ inline constexpr auto validity_catalog = std::to_array<catalog_entry>({
      "代理 {} 晚 {} ms 才得知开始或结束的时刻：各主机的测量时段不同"},
     {"busy_worker", "a load thread used {percent} % of its core (limit {percent} %)",
      "一个负载线程用了其核心的 {} %（上限 {} %）", finding_type::generator_cpu},
+    {"saturated_thread",
+     "calls waited {ms:.3f} ms ({percent} % of their time) for a load thread, which used "
+     "{percent} % of its core",
+     "每次调用等待负载线程 {} ms（占其耗时的 {} %），该线程用了其核心的 {} %",
+     finding_type::generator_cpu},
+    {"thread_lag", "calls waited {ms:.3f} ms ({percent} % of their time) for a load thread",
+     "每次调用等待负载线程 {} ms（占其耗时的 {} %）", finding_type::thread_lag},
     {"busy_harness", "the load generator used {percent} % of its cores (limit {percent} %)",
      "压测程序用了其全部核心的 {} %（上限 {} %）", finding_type::generator_cpu},
     {"busy_proxies", "lockmark's proxies used {percent} % of a core (limit {percent} %)",
@@ -65,6 +72,8 @@ inline constexpr auto validity_catalog = std::to_array<catalog_entry>({
      "attempts started {ms} ms late at p99 although a client was idle (limit {ms} ms)",
      "虽有空闲客户端，尝试在 p99 处仍晚开始 {} ms（上限 {} ms）",
      finding_type::short_stalls},
+    {"late_replies", "replies waited {ms} ms at p99 for a load thread (limit {ms} ms)",
+     "应答在 p99 处等待负载线程 {} ms（上限 {} ms）", finding_type::short_stalls},
     {"hiccups", "host stalls ({ms} ms at p99.9) exceed the measured p99 of {ms} ms",
      "空闲线程在 p99.9 处被推迟运行 {} ms，长于所报告的 p99（{} ms）",
      finding_type::short_stalls},
@@ -123,8 +132,7 @@ inline constexpr auto validity_catalog = std::to_array<catalog_entry>({
     {"near_floor",
      "the requested rate of {rate:.0f}/s is more than half of the load generator's maximum of "
      "{rate:.0f}/s",
-     "每秒 {} 次的负载超过压测程序不带锁时（每秒 {} 次）的一半",
-     finding_type::near_floor},
+     "每秒 {} 次的负载超过压测程序不带锁时（每秒 {} 次）的一半"},
     {"long_pipe",
      "IPC overhead is high ({ms} ms at {text}, limit {ms} ms) and may include queueing in the "
      "external client, so the corrected latency of {ms} ms is an estimate",

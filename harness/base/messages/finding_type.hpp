@@ -13,6 +13,7 @@ enum class finding_type : std::uint8_t {
   short_stalls,
   freeze,
   cpu_pressure,
+  thread_lag,  // of a load thread that had CPU time to spare
   steal,
   starved,
 
@@ -24,7 +25,6 @@ enum class finding_type : std::uint8_t {
 
   // The timings are doubtful, or the load was not delivered.
   long_ipc,
-  near_floor,
   too_few_begun,
   too_few_clients,
   dropped,

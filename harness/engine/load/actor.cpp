@@ -212,6 +212,7 @@ void actor::start() {
     record(series::queue_lag, sent_ - intended_);
   } else {
     record(series::timer_lag, stage_.replayed == nullptr ? sent_ - intended_ : sent_late_);
+    record_thread_lag(intended_, sent_);
   }
   gauges::add(stage_.gauges.in_flight, 1);
   note(check::event_kind::began, sent_,
@@ -228,6 +229,7 @@ void actor::ask_for_next_key() {
 bool actor::answered(const outcome<grant>& answer) {
   if (!answer.done()) return missed(answer);
   granted_ = current_time();
+  record_thread_lag(sent_, granted_);
   pipe_ += answer.value().pipe;
   if (step_ == plan_.keys.size()) count_overrun(granted_ - pipe_);
   const bool is_ready = step_ == plan_.keys.size() && !plan_.works;
@@ -272,6 +274,7 @@ void actor::missed(refusal r) {
   refusal_ = r;
   ++failures_;
   const time_point now = current_time();
+  record_thread_lag(sent_, now);
   // A waiting lock reports every refusal as a timeout, even if it did not wait.
   if (r == refusal::deadline && !hurry_ && is_well_before_timeout(now - sent_, plan_.wait))
     timeout_ = timeout::too_early;
@@ -337,6 +340,7 @@ bool actor::read(const outcome<grant>& answer) {
   if (answer.done()) {
     version_ = answer.value().token;
     granted_ = current_time();
+    record_thread_lag(sent_, granted_);
     return true;
   }
   return missed(answer);
@@ -354,6 +358,7 @@ bool actor::committed(const outcome<nothing>& answer) {
   const time_point now = current_time();
   if (answer.done()) {
     record(series::release, now - release_sent_);
+    record_thread_lag(release_sent_, now);
     if (counted_) ++calls_.releases;
     if (node_totals* node = current_node()) node->latency.record((now - release_sent_).count());
     const auto since_read = std::chrono::floor<std::chrono::microseconds>(now - granted_);

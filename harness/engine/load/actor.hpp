@@ -1,9 +1,10 @@
 // One simulated client: stamps, counts and notes the reports of its workload.
 //
-// The hot path of the harness: a complete cycle takes five clock reads, four histogram counts and
+// The hot path of the harness: a complete cycle takes four clock reads, eight histogram counts and
 // three or four events, no allocation and no lock.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -246,6 +247,11 @@ class actor final : public client {
   void in_no_call() { due_ = time_point::max(); }
   void record(series s, duration d) {
     if (counted_) stage_.recorder.record(s, d.count());
+  }
+  // The attempt continues `now`, with something that cannot have been ready before `earliest`.
+  void record_thread_lag(time_point earliest, time_point now) {
+    if (stage_.replayed != nullptr) return;
+    record(series::thread_lag, now - std::max(earliest, stage_.where.ready_since()));
   }
   // Null if the attempt does not count, or the session has no single node.
   node_totals* current_node() const {

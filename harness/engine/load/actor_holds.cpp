@@ -181,6 +181,7 @@ void actor::gave_back(const outcome<nothing>& answer) {
   // The server may have dropped the keys of an attempt that failed.
   const bool is_done = answer.done() || (!was_granted && answer.refused(refusal::not_owner));
   record(series::release, now - release_sent_);
+  record_thread_lag(release_sent_, now);
   if (counted_) ++calls_.releases;
   if (node_totals* node = is_done ? current_node() : nullptr)
     node->latency.record((now - release_sent_).count());

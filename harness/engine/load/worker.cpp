@@ -638,10 +638,11 @@ void worker::end_interval(time_point now) {
   recorder_.swap(to_ns(now));
 }
 
-void worker::record_request(std::string_view address, time_point sent, bool failed) {
+void worker::record_request(std::string_view address, time_point sent, time_point ended,
+                            bool failed) {
   if (!setup_.window.contains(to_ns(sent))) return;
   node_totals& node = recorder_.current().of_node(address);
-  const std::int64_t took_ns = (loop_.now() - sent).count();
+  const std::int64_t took_ns = (ended - sent).count();
   if (failed) {
     ++node.errors;
     node.longest_failure_ns = std::max(node.longest_failure_ns, took_ns);

@@ -129,7 +129,7 @@ class worker {
   time_point decided_until() const;
   void publish(time_point now);
   void end_interval(time_point now);
-  void record_request(std::string_view address, time_point sent, bool failed);
+  void record_request(std::string_view address, time_point sent, time_point ended, bool failed);
   void record_visits(time_point now);
   void look_for_the_stuck(time_point now);
   traffic traffic_so_far() const;

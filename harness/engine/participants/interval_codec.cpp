@@ -328,6 +328,7 @@ void pass_record(Bytes& bytes, Interval& i) {
     pass(bytes, i.visits);
   }
   if (!bytes.at_end()) pass(bytes, i.nodes);
+  if (!bytes.at_end()) pass(bytes, i[series::thread_lag]);
   for (const counter_info& c : counters_after(last_leading_counter)) {
     if (!bytes.at_end()) bytes.pass(i.counts[c.id]);
   }

@@ -178,6 +178,42 @@ void measure_external_client(result& r) {
   m.key_that_needs_calls = config::key_that_needs_calls(r.job);
 }
 
+// A participant that the job pauses starts its attempts late too.
+bool may_pause_workers(const result& r) {
+  return r.job.participants > 0 && has_harmful_faults(r.job);
+}
+
+// The IPC overhead of an external client includes the wait for a load thread.
+bool has_thread_lag(const result& r) {
+  return !may_pause_workers(r) && r.totals[series::pipe].empty() && r.window_ns > 0 &&
+         r.self.clients_per_worker > 1;
+}
+
+// A mean that the host's stalls do not raise, because it leaves out the longest tenth.
+double typical_ns(const stats::histogram& times) {
+  double sum_ns = 0;
+  for (const double q : {0.1, 0.3, 0.5, 0.7, 0.9})
+    sum_ns += static_cast<double>(times.value_at_quantile(q));
+  return sum_ns / 5;
+}
+
+// A release is the one call that never waits for a key.
+void measure_thread_lag(result& r) {
+  self_measurement& m = r.self;
+  const double workers = std::max(1U, r.workers);
+  m.clients_per_worker = std::max(1.0, r.job.active_clients() / workers);
+  if (!has_thread_lag(r)) return;
+  const stats::histogram& lag = r.totals[series::thread_lag];
+  const stats::histogram& releases = r.totals[series::release];
+  const double all_ns = typical_ns(lag) * static_cast<double>(lag.count());
+  const double calls =
+      static_cast<double>(r.totals.counts[counter::tries]) + static_cast<double>(releases.count());
+  m.thread_queue = all_ns / static_cast<double>(r.window_ns) / workers;
+  m.lag_per_call_ns = all_ns / std::max(1.0, calls);
+  m.call_ns = std::max(m.lag_per_call_ns, typical_ns(releases));
+  m.thread_lag_p99_ns = lag.value_at_quantile(0.99);
+}
+
 // The mean hold time without the delays of the host.
 double planned_hold_ns(const result& r) {
   const double measured_ns = r.totals[series::hold].empty() ? 0 : r.totals[series::hold].mean_ns();
@@ -204,10 +240,9 @@ noise::evidence noise_evidence_of(const result& r) {
                        .tps = r.tps(),
                        .wait_ns = static_cast<double>(r.job.shortest_wait().count())};
   noise::stalls& host = seen.stalls;
-  host.wake_delays = &r.hiccup;
-  // A participant that the job pauses starts its attempts late too.
-  if (r.job.participants == 0 || !has_harmful_faults(r.job))
-    host.start_delays = &r.totals[series::timer_lag];
+  host.wake_delays = noise::delays(r.hiccup);
+  if (!may_pause_workers(r)) host.start_delays = noise::delays(r.totals[series::timer_lag]);
+  if (has_thread_lag(r)) seen.thread_lag = &r.totals[series::thread_lag];
   host.freezes_ns = r.self.frozen.lengths_ns;
   host.workers = std::max(1U, r.workers);
   host.window_ns = static_cast<double>(std::max<std::int64_t>(1, r.window_ns));
@@ -229,10 +264,14 @@ noise::evidence noise_evidence_of(const result& r) {
   const double at_lock_ns = std::max(1.0, waited.total_ns() - waited[waits::part::queued]);
   seen.fixed_latency_share =
       waited[waits::part::held] / at_lock_ns * hold_ns / std::max(1.0, mean_ns(series::hold));
-  const double variable_ns = ((mean_ns(series::response) - quantile_ns(series::response, 0)) *
-                              (1 - seen.fixed_latency_share)) +
-                             (mean_ns(series::hold) - hold_ns) + mean_ns(series::release) -
-                             quantile_ns(series::release, 0) + (2 * mean_ns(series::pipe));
+  seen.delays_all_calls = share_lost_to_threads(r.self) > 0;
+  const auto beyond_fastest_ns = [&](series s) {
+    return mean_ns(s) - (seen.delays_all_calls ? 0 : quantile_ns(s, 0));
+  };
+  const double variable_ns =
+      (beyond_fastest_ns(series::response) * (1 - seen.fixed_latency_share)) +
+      (mean_ns(series::hold) - hold_ns) + beyond_fastest_ns(series::release) +
+      (2 * mean_ns(series::pipe));
   seen.fixed_cycle_share =
       std::clamp(1 - (attempts_per_client * variable_ns / host.window_ns), 0.0, 1.0);
   return seen;
@@ -339,11 +378,11 @@ void judge_run(result& r, double cores) {
   measure_external_client(r);
   m.timer_lag_p99_ns = r.totals[series::timer_lag].value_at_quantile(0.99);
   m.hiccup_p999_ns = r.late_wakes.value_at_quantile(0.999);
+  measure_thread_lag(r);
   measure_delivery(r);
   m.server_saturated = server_cpu_share(r).value_or(0) >= saturated_cpu_share;
   m.busiest_worker = r.busiest_worker;
   m.process_cpu = r.harness_cpu / cores;
-  if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m, noise_evidence_of(r));
   limit_range_to_keys(r);
   r.account = account_for_time(r);

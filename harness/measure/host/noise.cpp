@@ -12,20 +12,16 @@ namespace {
 
 constexpr double delay_step = 1.25;
 
-double longest_in(const stats::histogram* values) {
-  return values == nullptr ? 0 : static_cast<double>(values->max_ns());
-}
-
 // The idle thread may wait for a core that a busy server has. The arrivals of an open loop show
 // whether such short waits reached the load.
 double late_wake_share(const stalls& host, double ns) {
   constexpr std::int64_t fewest_arrivals = 200;
-  const double share = share_above(host.wake_delays, ns);
-  if (!host.utilization || longest_in(host.start_delays) == 0 ||
-      host.start_delays->count() < fewest_arrivals)
+  const double share = host.wake_delays.share_above(ns);
+  if (!host.utilization || host.start_delays.longest_ns() == 0 ||
+      host.start_delays.count() < fewest_arrivals)
     return share;
-  return std::min(share, (safety_factor * share_above(host.start_delays, ns)) +
-                             share_above(host.wake_delays, time_slice_ns));
+  return std::min(share, (safety_factor * host.start_delays.share_above(ns)) +
+                             host.wake_delays.share_above(time_slice_ns));
 }
 
 // By this factor, the time in a queue shrinks if its service times shrink by `factor`.
@@ -66,12 +62,22 @@ double stalled_share(const evidence& seen) {
                                                             std::max(1.0, seen.cycle_ns)));
 }
 
-void add_latencies(const stalls& host, const stats::attempts& all, range& to) {
-  const auto fastest_ns = static_cast<double>(all.granted.min_ns());
+// A quantile without the longer waits for a load thread, which need not be stalls of the host.
+double without_thread_lag_ns(const evidence& seen, const stats::attempts& all, double q) {
+  const std::int64_t lag_ns =
+      seen.thread_lag == nullptr ? 0 : seen.thread_lag->value_at_quantile(q);
+  return static_cast<double>(all.at_quantile(q).value_ns) -
+         (lag_factor * std::max(0.0, static_cast<double>(lag_ns) - usual_wake_ns));
+}
+
+void add_latencies(const evidence& seen, const stats::attempts& all, range& to) {
+  const auto fastest_ns = static_cast<double>(seen.delays_all_calls ? 0 : all.granted.min_ns());
   for (std::size_t i = 0; i < quantiles.size(); ++i) {
     const double q = quantiles.at(i);
     if (q > to.failed_share && all.at_quantile(q - to.failed_share).censored) continue;
-    const double beyond_fastest_ns = std::max(0.0, best_latency_ns(host, all, q) - fastest_ns);
+    const double undelayed_ns =
+        std::min(best_latency_ns(seen.stalls, all, q), without_thread_lag_ns(seen, all, q));
+    const double beyond_fastest_ns = std::max(0.0, undelayed_ns - fastest_ns);
     const double best_ns = fastest_ns + (to.time_factor * beyond_fastest_ns);
     to.best_ns.at(i) = best_ns;
     // The rarest latencies are disturbed on any host. They are marked together with p99.
@@ -85,14 +91,21 @@ void add_latencies(const stalls& host, const stats::attempts& all, range& to) {
 
 }  // namespace
 
-double share_above(const stats::histogram* values, double ns) {
-  if (values == nullptr || ns >= longest_in(values)) return 0;
-  return 1 - (static_cast<double>(values->count_at_or_below(std::llround(ns))) /
-              static_cast<double>(values->count()));
+delays::delays(const stats::histogram& values) : longest_ns_(static_cast<double>(values.max_ns())) {
+  values.for_each_bucket([this](std::int64_t lowest_ns, std::int64_t, std::int64_t more) {
+    buckets_.push_back({lowest_ns, count() + more});
+  });
+}
+
+double delays::share_above(double ns) const {
+  if (ns >= longest_ns_) return 0;
+  const auto above = std::ranges::upper_bound(buckets_, std::llround(ns), {}, &bucket::lowest_ns);
+  if (above == buckets_.begin()) return 1;
+  return 1 - (static_cast<double>((above - 1)->up_to_here) / static_cast<double>(count()));
 }
 
 double stalls::longest_ns() const {
-  return std::max({longest_in(wake_delays), longest_in(start_delays),
+  return std::max({wake_delays.longest_ns(), start_delays.longest_ns(),
                    freezes_ns.empty() ? 0 : std::ranges::max(freezes_ns)});
 }
 
@@ -127,9 +140,9 @@ double stalls::delayed_share(double ns) const {
   const double caught = (safety_factor * rate(std::max(usual_wake_ns, ns / safety_factor)) *
                          (ns < longest_ns() ? attempt_ns : 0)) +
                         (bunched / std::max(least_spare_share, 1 - (2 * bunched)));
-  if (!utilization) return std::min(1.0, caught + share_above(start_delays, ns));
+  if (!utilization) return std::min(1.0, caught + start_delays.share_above(ns));
   const auto arrived = [this](double left_ns) {
-    return std::max(time_share(left_ns), share_above(start_delays, left_ns));
+    return std::max(time_share(left_ns), start_delays.share_above(left_ns));
   };
   // A fair queue passes the delay on to later arrivals. An unfair one keeps the arrivals of the
   // stall waiting until it is empty.
@@ -148,7 +161,7 @@ range range_of(const evidence& seen, double lost_share) {
   const double frozen_ns = std::accumulate(host.freezes_ns.begin(), host.freezes_ns.end(), 0.0);
   // One attempt may span every long stall, whether a worker or the idle thread saw it.
   const double long_ns = 5 * time_slice_ns;
-  const double idle_ns = share_above(host.wake_delays, long_ns) * host.window_ns;
+  const double idle_ns = host.wake_delays.share_above(long_ns) * host.window_ns;
   found.stalls_ns = std::max(frozen_ns / host.workers, idle_ns) + host.longest_ns();
   found.backlog_ns = found.stalls_ns * (host.queue_factor() - 1);
 
@@ -167,7 +180,7 @@ range range_of(const evidence& seen, double lost_share) {
   }
   found.marks_tps = found.tps_gain > marked_tps_gain;
   found.changes_answer = found.tps_gain > reserved_tps_gain;
-  add_latencies(host, all, found);
+  add_latencies(seen, all, found);
   return found;
 }
 

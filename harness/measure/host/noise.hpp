@@ -9,8 +9,9 @@
 //   alone.
 // * A shortage of CPU time slows down every call. It does not stretch the job's own hold and think
 //   times, and no call can become faster than the fastest one that was seen.
+// * A busy load thread does both: it delays each call a little, or some calls by much.
 //
-// In an open loop, a queue multiplies both effects by 1 / (1 - utilization).
+// In an open loop, a queue multiplies these effects by 1 / (1 - utilization).
 #pragma once
 
 #include <array>
@@ -23,11 +24,30 @@
 
 namespace lockmark::noise {
 
-// The stalls of a host, and the load that met them. The histograms must outlive this.
+// A copy of a histogram that can be queried often.
+class delays {
+ public:
+  delays() = default;
+  explicit delays(const stats::histogram& values);
+
+  std::int64_t count() const { return buckets_.empty() ? 0 : buckets_.back().up_to_here; }
+  double longest_ns() const { return longest_ns_; }
+  double share_above(double ns) const;
+
+ private:
+  struct bucket {
+    std::int64_t lowest_ns = 0;
+    std::int64_t up_to_here = 0;
+  };
+  std::vector<bucket> buckets_;
+  double longest_ns_ = 0;
+};
+
+// The stalls of a host, and the load that met them.
 struct stalls {
-  const stats::histogram* wake_delays = nullptr;   // of a thread that wakes on a fixed schedule
-  const stats::histogram* start_delays = nullptr;  // of attempts that had an idle client
-  std::vector<double> freezes_ns{};                // each of one worker
+  delays wake_delays{};              // of a thread that wakes on a fixed schedule
+  delays start_delays{};             // of attempts that had an idle client
+  std::vector<double> freezes_ns{};  // each of one worker
   double workers = 1;
   double window_ns = 0;
   double attempt_ns = 0;  // the mean time in which a stall can catch an attempt
@@ -48,8 +68,10 @@ struct stalls {
 struct evidence {
   noise::stalls stalls{};
   std::optional<stats::attempts> responses{};
+  const stats::histogram* thread_lag = nullptr;
   double tps = 0;
-  double wait_ns = 0;  // the job's timeout
+  double wait_ns = 0;             // the job's timeout
+  bool delays_all_calls = false;  // the load threads do, so even the fastest call was too slow
   // The shares of a latency and of a cycle that more CPU time would not shorten.
   double fixed_latency_share = 0;
   double fixed_cycle_share = 0;
@@ -80,7 +102,5 @@ struct range {
 
 // `lost_share`: of the time that calls took, the part in which they may have lacked a CPU.
 range range_of(const evidence& seen, double lost_share);
-
-double share_above(const stats::histogram* values, double ns);
 
 }  // namespace lockmark::noise

@@ -14,9 +14,10 @@ namespace {
 constexpr double most_busy_worker = 0.8;
 constexpr double most_process_cpu = 0.8;
 constexpr double least_achieved = 0.99;
-constexpr double most_of_floor = 0.5;
 // A machine on which something waits for a core so often is short of them.
 constexpr double much_waiting = 0.1;
+// The run competes with itself if this many of its threads wait for a core, on average.
+constexpr double queuing_threads = 0.5;
 // Stalls for this share of the time can bias samples or leave arrivals unserved.
 constexpr double notable_stalled_share = 0.01;
 // What waits for a client's process to read it counts as the pipe, whether the machine or the
@@ -39,17 +40,41 @@ bool frozen_for_good(const self_measurement& m) {
   return m.frozen.worst_share > most_frozen_of_a_bound || m.frozen.suspended_ns > 0;
 }
 
-// Why the harness was slow.
+// A faster load generator would get no more out of a saturated server.
+bool has_measured_server(const self_measurement& m) {
+  return m.closed_loop && m.server_saturated;
+}
+
+double share_lost_to_lag(const self_measurement& m) {
+  const bool has_lasting_queue =
+      m.thread_queue > std::min(1.0, noise::lasting_queue_share * m.clients_per_worker);
+  if (m.lag_per_call_ns <= noise::small_lag_share * m.call_ns) return 0;
+  if (!has_lasting_queue && m.lag_per_call_ns <= noise::usual_wake_ns) return 0;
+  return noise::lag_factor * m.lag_per_call_ns / m.call_ns;
+}
+
+// If lockmark and a local server queue for the same cores, replies are late because the server
+// lacks the CPU time that lockmark uses. No thread lag shows that. A single client takes turns with
+// the server anyway.
+double share_lost_to_cores(const self_measurement& m) {
+  const bool is_crowded = fills_machine(m) && m.run_queue_cores.value_or(0) >= queuing_threads;
+  if (!is_crowded || m.clients_per_worker <= 1 || m.process_cpu <= noise::small_lag_share) return 0;
+  return noise::safety_factor * m.process_cpu;
+}
+
+// The ways in which lockmark added a delay that it cannot measure. In an open loop, the start of an
+// attempt shows a lack of CPU time. In a closed loop, a thread's only client waits for its own
+// work, and a thread that waits for a core does not know since when.
 std::vector<message> harness_limits(const self_measurement& m) {
   std::vector<message> limits;
-  if (m.busiest_worker > most_busy_worker) {
+  if (m.closed_loop && m.busiest_worker > most_busy_worker * m.clients_per_worker) {
     limits.push_back(
         msg<"busy_worker">(arg::share(m.busiest_worker), arg::share(most_busy_worker)));
   }
   if (m.busy_proxies > most_busy_worker) {
     limits.push_back(msg<"busy_proxies">(arg::share(m.busy_proxies), arg::share(most_busy_worker)));
   }
-  if (m.process_cpu > most_process_cpu) {
+  if (m.closed_loop && m.process_cpu > most_process_cpu) {
     limits.push_back(msg<"busy_harness">(arg::share(m.process_cpu), arg::share(most_process_cpu)));
   }
   if (m.pipe_share > most_pipe_share && m.key_that_needs_calls.empty()) {
@@ -57,8 +82,7 @@ std::vector<message> harness_limits(const self_measurement& m) {
   } else if (m.pipe_share > most_pipe_share) {
     limits.push_back(msg<"pipe_limit_of_job">(arg::share(m.pipe_share), m.key_that_needs_calls));
   }
-  // A faster load generator would get no more out of a saturated server.
-  if (m.closed_loop && m.server_saturated) limits.clear();
+  if (has_measured_server(m)) limits.clear();
   if (m.pipe_unknown) limits.push_back(msg<"pipe_unknown">());
   if (m.unplanned_share > most_unplanned_share)
     limits.push_back(msg<"late_plan">(arg::share(m.unplanned_share)));
@@ -87,8 +111,11 @@ std::vector<message> host_findings(const self_measurement& m, const noise::stall
   constexpr auto usual_ns = static_cast<std::int64_t>(noise::usual_wake_ns);
   std::vector<message> found;
   if (m.frozen.share > 0) found.push_back(m.frozen.sentence);
-  if (host.start_delays != nullptr && m.timer_lag_p99_ns > usual_ns) {
+  if (host.start_delays.count() > 0 && m.timer_lag_p99_ns > usual_ns) {
     found.push_back(msg<"late_attempts">(arg::ns(m.timer_lag_p99_ns), arg::ns(usual_ns)));
+  }
+  if (m.thread_lag_p99_ns > std::max(usual_ns, m.timer_lag_p99_ns)) {
+    found.push_back(msg<"late_replies">(arg::ns(m.thread_lag_p99_ns), arg::ns(usual_ns)));
   }
   if (m.hiccup_p999_ns > m.reported_p99_ns) {
     found.push_back(msg<"hiccups">(arg::ns(m.hiccup_p999_ns), arg::ns(m.reported_p99_ns)));
@@ -103,37 +130,66 @@ std::vector<message> host_findings(const self_measurement& m, const noise::stall
   return found;
 }
 
-// Sets the range of the metrics, and adds its reasons. Returns whether lockmark was at a limit.
-bool judge_noise(const self_measurement& m, const noise::evidence& seen, validity& v) {
+// A thread with CPU time to spare was waiting for a core, or got its replies in bursts. Like host
+// noise, that does not hide a slower server from a gate.
+message thread_lag_finding(const self_measurement& m) {
+  if (share_lost_to_lag(m) == 0) {
+    const double queued = m.run_queue_cores.value_or(0) / m.sharing.cores;
+    return msg<"cpu_waiting">(arg::share(m.cpu_waiting.value_or(std::min(1.0, queued))));
+  }
+  const arg::ns lag(m.lag_per_call_ns);
+  const arg::share share(m.lag_per_call_ns / m.call_ns);
+  return m.busiest_worker > most_busy_worker
+             ? msg<"saturated_thread">(lag, share, arg::share(m.busiest_worker))
+             : msg<"thread_lag">(lag, share);
+}
+
+// Attempts or replies that are late while an idle thread wakes in time have waited for lockmark.
+bool was_late_alone(const self_measurement& m, const noise::stalls& host) {
+  const std::int64_t late_ns = std::max(m.timer_lag_p99_ns, m.thread_lag_p99_ns);
+  return static_cast<double>(late_ns) > noise::usual_wake_ns && late_ns > 2 * m.hiccup_p999_ns &&
+         host.time_share(static_cast<double>(late_ns) / 2) < notable_stalled_share / 10;
+}
+
+// Sets the range of the metrics, and adds its reasons.
+void judge_noise(const self_measurement& m, const noise::evidence& seen, validity& v) {
   const std::optional<message> starved = starved_by_others(m);
   const std::vector<message> limits = harness_limits(m);
-  double lost = m.steal > noise::least_steal ? std::min(m.steal, noise::largest_loss) : 0;
-  v.range = noise::range_of(seen, lost);
+  const auto range_with = [&seen](double lost_share) {
+    return noise::range_of(seen, std::min(lost_share, noise::largest_loss));
+  };
+  const double stolen = m.steal > noise::least_steal ? m.steal : 0;
+  const double own = share_lost_to_threads(m);
+  const noise::range of_host = range_with(stolen);
+  v.range = own > 0 ? range_with(stolen + own) : of_host;
+  const bool is_delayed = own > 0 && (v.range.marks_any() || m.clients_all_busy);
   if (starved) v.reasons.push_back(*starved);
-  v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
-  if (v.range.marks_any() || m.frozen.worst_share > notable_stalled_share) {
-    std::ranges::move(host_findings(m, seen.stalls), std::back_inserter(v.reasons));
+  std::vector<message> found;
+  if (of_host.marks_any() || m.frozen.worst_share > notable_stalled_share)
+    found = host_findings(m, seen.stalls);
+  if (is_delayed) {
+    // A thread that was stopped has a lag too, so a stop comes first.
+    const message lag = thread_lag_finding(m);
+    std::erase(found, lag);
+    found.insert(found.begin() + (m.frozen.share > 0 && !found.empty() ? 1 : 0), lag);
   }
-  // Attempts that start late while an idle thread wakes in time have waited for lockmark itself.
-  const bool was_late_alone = lost == 0 && m.frozen.share == 0 &&
-                              static_cast<double>(m.timer_lag_p99_ns) > noise::usual_wake_ns &&
-                              m.timer_lag_p99_ns > 2 * m.hiccup_p999_ns &&
-                              seen.stalls.time_share(static_cast<double>(m.timer_lag_p99_ns) / 2) <
-                                  notable_stalled_share / 10;
-  const bool was_crowded = lost == 0 && m.frozen.share == 0 && fills_machine(m);
-  // A busy machine also slows the messages to an external client.
+  v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
+  std::ranges::move(found, std::back_inserter(v.reasons));
+  // A busy machine also slows the load threads, and the messages to an external client.
   const bool is_certain = has_finding(limits, finding_type::generator_cpu) ||
                           has_finding(limits, finding_type::ipc_unknown);
+  const bool was_quiet = stolen == 0 && m.frozen.share == 0;
   const bool is_likely =
-      was_late_alone || was_crowded || (!limits.empty() && !v.range.changes_answer);
+      has_finding(v.reasons, finding_type::generator_cpu) ||
+      (!limits.empty() && !of_host.changes_answer) ||
+      (was_quiet && (is_delayed || was_late_alone(m, seen.stalls) || fills_machine(m)));
   v.is_own_limit = is_certain || (is_likely && !starved);
-  if (!starved && limits.empty()) return false;
+  if (!starved && limits.empty()) return;
   const double waiting = m.run_queue_cores.value_or(0);
-  lost = limits.empty() ? lost + (waiting / (waiting + m.sharing.run_cores)) : 1;
-  v.range = noise::range_of(seen, std::min(lost, noise::largest_loss));
+  v.range =
+      range_with(limits.empty() ? stolen + own + (waiting / (waiting + m.sharing.run_cores)) : 1);
   v.range.marks_tps = v.range.changes_answer = true;
   v.range.marks_from = noise::quantiles.front();
-  return !limits.empty();
 }
 
 // The pipe that was taken out is so long that what is left is an estimate, too low by as much as
@@ -160,25 +216,22 @@ void judge_open_loop(const self_measurement& m, validity& v) {
     v.incomplete = true;
     v.reasons.push_back(msg<"too_few_begun">(arg::rate(due_per_s), arg::rate(m.offered_per_s)));
   }
-  // A floor below the rate that the run achieved was measured during a stall.
-  if (m.floor_rate_per_s && *m.floor_rate_per_s > most_of_floor * m.achieved_per_s &&
-      m.offered_per_s > most_of_floor * *m.floor_rate_per_s) {
-    v.valid = false;
-    v.reasons.push_back(
-        msg<"near_floor">(arg::rate(m.offered_per_s), arg::rate(*m.floor_rate_per_s)));
-  }
 }
 
 }  // namespace
 
 validity judge(const self_measurement& m, noise::evidence seen) {
   // Beside a saturated server, short waits for a core are part of the load.
-  if (m.closed_loop && m.server_saturated)
-    seen.stalls.wake_delays = seen.stalls.start_delays = nullptr;
+  if (has_measured_server(m)) {
+    seen.stalls.wake_delays = seen.stalls.start_delays = {};
+    seen.thread_lag = nullptr;
+  }
   if (fills_machine(m)) seen.shortest_stall_ns = noise::time_slice_ns;
+  if (std::optional<double>& busy = seen.stalls.utilization; busy && share_lost_to_cores(m) > 0)
+    busy = std::max(*busy, std::min(1.0, m.sharing.run_cores / m.sharing.cores));
   validity v;
-  const bool is_limited = judge_noise(m, seen, v);
-  v.bound = v.range.marks_any() && (m.closed_loop || !is_limited);
+  judge_noise(m, seen, v);
+  v.bound = v.range.marks_any();
   v.incomplete = frozen_for_good(m);
 
   // Samples for Little's law are seldom taken while a stall or the run's own threads have the core.
@@ -199,13 +252,17 @@ validity judge(const self_measurement& m, noise::evidence seen) {
                                                arg::ns(m.frozen.suspended_at_ns)));
   }
   v.reasons.insert(v.reasons.begin(), defects.begin(), defects.end());
-  v.valid = defects.empty() && !v.incomplete && (m.closed_loop || !is_limited);
+  v.valid = defects.empty() && !v.incomplete;
   if (!m.closed_loop) judge_open_loop(m, v);
   // An open loop times each attempt from its due time, even on an agent that started late.
   const bool has_only_delays =
       !m.debug_build && !is_inconsistent && !(m.late_hosts && m.closed_loop);
   v.only_noise = !v.valid && !v.incomplete && has_only_delays;
   return v;
+}
+
+double share_lost_to_threads(const self_measurement& m) {
+  return has_measured_server(m) ? 0 : std::max(share_lost_to_lag(m), share_lost_to_cores(m));
 }
 
 bool fills_machine(const self_measurement& m) {

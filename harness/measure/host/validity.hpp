@@ -3,7 +3,8 @@
 // Two kinds of failure, kept apart on purpose:
 //   * INVALID: the numbers are wrong, or an estimate. Never ranked.
 //   * a bound: noise may have made some metrics worse by an amount that matters (noise.hpp).
-// An open loop that lockmark itself could not keep up with is INVALID.
+// The load generator is judged by the delay that it adds, because a thread that batches more work
+// as its load rises is busy long before it is late.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +49,12 @@ struct self_measurement {
   std::string key_that_needs_calls{};  // of the job; empty: the adapter cannot run cycles
   std::int64_t timer_lag_p99_ns = 0;   // late sends despite a free client
   std::int64_t hiccup_p999_ns = 0;     // of the wakings of an idle thread
+  // Of due attempts and replies that waited for a busy load thread.
+  std::int64_t thread_lag_p99_ns = 0;
+  double lag_per_call_ns = 0;
+  double call_ns = 0;       // including that lag
+  double thread_queue = 0;  // how many waited for each thread, on average
+  double clients_per_worker = 1;
   freezing frozen;
   std::optional<message> late_hosts;  // began or ended later than agreed
   std::uint64_t attempts = 0;
@@ -72,7 +79,6 @@ struct self_measurement {
   std::optional<double> other_programs_cores;  // used by anything but the run and its servers
   std::optional<double> run_queue_cores;       // mean number of the run's threads awaiting a core
   core_sharing sharing;
-  std::optional<double> floor_rate_per_s;  // rate of the harness without a lock behind it
   bool littles_law_fails = false;
   double littles_law_difference = 0;  // relative
 };
@@ -94,6 +100,9 @@ struct validity {
 };
 
 validity judge(const self_measurement& m, noise::evidence seen = {});
+
+// The share of their time that calls lost to busy load threads, or 0 if it is small.
+double share_lost_to_threads(const self_measurement& m);
 
 // From this share of its cores on, a machine is busy enough to limit the run.
 inline constexpr double full_machine_share = 0.75;

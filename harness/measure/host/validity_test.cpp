@@ -29,7 +29,6 @@ self_measurement clean(bool closed_loop) {
   m.busiest_worker = 0.5;
   m.process_cpu = 0.3;
   m.steal = 0.001;
-  m.floor_rate_per_s = 1'000'000;
   return m;
 }
 
@@ -49,27 +48,43 @@ struct limit {
   const char* reason;
 };
 const limit limits[] = {
-    {[](self_measurement& m) { m.busiest_worker = 0.95; }, "a load thread used 95 %"},
     {[](self_measurement& m) { m.busy_proxies = 0.9; }, "lockmark's proxies used 90 % of a core"},
-    {[](self_measurement& m) { m.process_cpu = 0.9; }, "the load generator used 90 %"},
     {[](self_measurement& m) { m.pipe_unknown = true; }, "does not timestamp its replies"},
     {[](self_measurement& m) { m.pipe_share = 0.4; }, "IPC took 40 % of the time"},
     {[](self_measurement& m) { m.unplanned_share = 0.1; }, "waited for planned cycles for 10 %"},
     {[](self_measurement& m) { m.times_throttled = 3; }, "throttled the load generator 3 times"},
 };
 
-// A closed loop slowed down by the harness is a bound; an open loop is INVALID.
-TEST(validity, a_slow_harness_bounds_a_closed_loop_and_invalidates_an_open_one) {
+TEST(validity, a_delay_of_unknown_length_makes_every_timing_a_bound) {
   for (const limit& l : limits) {
-    self_measurement closed = clean(true), open = clean(false);
-    l.breaks(closed);
-    l.breaks(open);
-    const validity of_closed = judge(closed), of_open = judge(open);
-    EXPECT_TRUE(of_closed.valid && of_closed.bound) << l.reason;
-    EXPECT_THAT(texts_of(of_closed.reasons), ElementsAre(HasSubstr(l.reason)));
-    EXPECT_FALSE(of_open.valid || of_open.bound) << l.reason;
-    EXPECT_THAT(texts_of(of_open.reasons), ElementsAre(HasSubstr(l.reason)));
+    for (const bool closed : {true, false}) {
+      self_measurement m = clean(closed);
+      l.breaks(m);
+      const validity v = judge(m);
+      EXPECT_TRUE(v.valid && v.bound && v.range.marks_tps) << l.reason;
+      EXPECT_EQ(v.range.marks_from, 0.5) << l.reason;
+      EXPECT_THAT(texts_of(v.reasons), ElementsAre(HasSubstr(l.reason)));
+    }
   }
+}
+
+TEST(validity, a_busy_thread_that_delays_nothing_is_no_limit) {
+  for (const bool closed : {true, false}) {
+    self_measurement m = clean(closed);
+    m.clients_per_worker = 64;
+    m.busiest_worker = 0.99;
+    EXPECT_THAT(judge(m).reasons, IsEmpty());
+  }
+}
+
+TEST(validity, a_closed_loop_is_a_bound_if_its_clients_lack_a_core) {
+  self_measurement one_client = clean(true);
+  one_client.busiest_worker = 0.95;
+  EXPECT_THAT(judge(one_client).reasons, ElementsAre(Field(&message::id, "busy_worker")));
+  self_measurement many_threads = clean(true);
+  many_threads.process_cpu = 0.9;
+  EXPECT_THAT(judge(many_threads).reasons, ElementsAre(Field(&message::id, "busy_harness")));
+  EXPECT_TRUE(judge(one_client).bound && judge(many_threads).bound);
 }
 
 // Ten seconds with 10,000 attempts of 1 ms, and a thread that wakes each millisecond.
@@ -78,7 +93,7 @@ class noisy_host : public testing::Test {
   validity judged(bool is_open) {
     responses.record(1'000'000, 10'000 - responses.count());
     wakes.record(20'000, 10'000 - wakes.count());
-    seen.stalls = {.wake_delays = &wakes, .window_ns = 1e10, .attempt_ns = 1e6};
+    seen.stalls = {.wake_delays = noise::delays(wakes), .window_ns = 1e10, .attempt_ns = 1e6};
     if (is_open) seen.stalls.utilization = 0.1;
     seen.responses.emplace(stats::attempts{responses});
     seen.tps = 1000;
@@ -113,6 +128,48 @@ TEST_F(noisy_host, marks_only_the_tail_that_it_disturbed) {
   EXPECT_EQ(v.range.marks_from, 0.99);
   EXPECT_NEAR(v.range.best_ns[noise::p99_index].value_or(0), 1e6, 1e4);
   EXPECT_THAT(v.reasons, Contains(Field(&message::id, "cpu_waiting")));
+}
+
+TEST_F(noisy_host, marks_what_the_wait_for_a_load_thread_changed) {
+  seen.delays_all_calls = true;
+  m.clients_per_worker = 64;
+  m.thread_queue = 5;
+  m.call_ns = 1e6;
+  m.lag_per_call_ns = 5e4;
+  EXPECT_THAT(judged(true).reasons, IsEmpty());
+  m.lag_per_call_ns = 4e5;
+  const validity v = judged(true);
+  EXPECT_TRUE(v.valid && v.bound && v.is_own_limit);
+  EXPECT_FALSE(v.range.marks_tps) << "every attempt was delivered";
+  EXPECT_EQ(v.range.marks_from, 0.5);
+  EXPECT_THAT(v.reasons, ElementsAre(Field(&message::id, "thread_lag")));
+  m.busiest_worker = 0.95;
+  EXPECT_THAT(judged(true).reasons, ElementsAre(Field(&message::id, "saturated_thread")));
+  EXPECT_TRUE(judged(false).range.marks_tps);
+  m.server_saturated = true;
+  EXPECT_FALSE(judged(false).bound);
+}
+
+TEST_F(noisy_host, is_blamed_for_the_lag_of_a_thread_that_it_stopped) {
+  seen.delays_all_calls = true;
+  m.lag_per_call_ns = m.call_ns = 1e6;
+  m.frozen = {.share = 0.7, .worst_share = 0.7, .sentence = "a stop"};
+  const validity v = judged(false);
+  EXPECT_FALSE(v.is_own_limit);
+  EXPECT_THAT(texts_of(v.reasons), ElementsAre("a stop", HasSubstr("for a load thread")));
+}
+
+TEST_F(noisy_host, marks_the_tail_if_only_some_replies_waited) {
+  responses.record(5'000'000, 300);
+  stats::histogram lag;
+  lag.record(1'000, 9'700);
+  lag.record(4'000'000, 300);
+  seen.thread_lag = &lag;
+  m.thread_lag_p99_ns = 4'000'000;
+  const validity v = judged(false);
+  EXPECT_EQ(v.range.marks_from, 0.99);
+  EXPECT_TRUE(v.is_own_limit);
+  EXPECT_THAT(v.reasons, ElementsAre(Field(&message::id, "late_replies")));
 }
 
 TEST_F(noisy_host, allows_for_every_stall_that_one_attempt_may_have_spanned) {
@@ -196,25 +253,14 @@ TEST(validity, a_missed_rate_is_invalid_unless_the_attempts_were_dropped) {
 }
 
 TEST(validity, is_only_noise_if_the_load_was_delivered_and_nothing_else_is_wrong) {
-  for (const limit& l : limits) {
-    self_measurement m = clean(false);
-    l.breaks(m);
-    EXPECT_TRUE(judge(m).only_noise) << l.reason;
-    self_measurement missed = m;
-    missed.achieved_per_s = 900;
-    EXPECT_FALSE(judge(missed).only_noise) << l.reason;
-    m.debug_build = true;
-    EXPECT_FALSE(judge(m).only_noise) << l.reason;
-  }
-}
-
-// More than half of the harness's rate without a lock cannot be measured.
-TEST(validity, an_offered_rate_near_the_floor_is_invalid) {
   self_measurement m = clean(false);
-  m.floor_rate_per_s = 1500;
-  EXPECT_FALSE(judge(m).valid);
-  m.floor_rate_per_s = 0;
-  EXPECT_TRUE(judge(m).valid) << "the run has disproved that floor";
+  m.pipe_p99_ns = 9'000'000;
+  EXPECT_TRUE(judge(m).only_noise);
+  self_measurement missed = m;
+  missed.achieved_per_s = 900;
+  EXPECT_FALSE(judge(missed).only_noise);
+  m.debug_build = true;
+  EXPECT_FALSE(judge(m).only_noise);
 }
 
 TEST(pressure, is_read_as_the_kernel_writes_it) {

@@ -200,8 +200,8 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
   if (!planned) return false;
   const double allowed_late = ((1 - f.q) * *planned) + (5 * std::sqrt(f.q * (1 - f.q) * *planned));
   // Attempts that the host delayed would leave the limit undecided.
-  const double delayed = noise::share_above(&so_far.totals[run::series::timer_lag],
-                                            std::max(noise::time_slice_ns, t.limit / 2));
+  const double delayed = noise::delays(so_far.totals[run::series::timer_lag])
+                             .share_above(std::max(noise::time_slice_ns, t.limit / 2));
   const double low = 1 - (allowed_late / n) - (2 * noise::safety_factor * delayed);
   if (low <= 0) return false;
   const stats::quantile_ns value = all.at_quantile(low);

@@ -105,11 +105,12 @@ utilization utilization_of(const stored::run_record& s) {
   const double cores = std::max(1.0, static_cast<double>(s.provenance.host.cores));
   const double server_cores = s.server_cpu.source == "process" ? s.server_cpu.cores : 0;
   const double own_cores = own.cpu_cores_used.value_or(0);
+  const double worker = s.durations.thread_lag.count > 0 ? 0 : own.busiest_worker_share.value_or(0);
   return {.server_cpu = shares.server_cpu_share.value_or(0),
           .server_disk = shares.server_fsync_share.value_or(0),
           .server_thread = s.server_cpu.main_thread_share,
           .server_core_wait = s.server_cpu.core_wait_share,
-          .load_thread = std::max(own.busiest_worker_share, own.proxies_share).value_or(0),
+          .load_thread = std::max(worker, own.proxies_share.value_or(0)),
           .machine_cpu = (own_cores + server_cores) / cores,
           .scarce_cores = own.run_queue_cores.value_or(0) < queuing_threads ? 0 : own_cores / cores,
           .client_queues = shares.key_wait_share.value_or(0) + shares.pool_wait_share.value_or(0)};

@@ -53,7 +53,7 @@ struct utilization {
   double server_disk = 0;
   double server_thread = 0;     // the one that does most of the work of a local server
   double server_core_wait = 0;  // of the time in which a local server had work
-  double load_thread = 0;       // the busiest one
+  double load_thread = 0;       // the busiest one whose delay was not measured
   double machine_cpu = 0;       // used by lockmark and the local servers together
   double scarce_cores =
       0;  // of the machine's cores, what lockmark used while threads queued for one

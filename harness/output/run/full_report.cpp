@@ -108,11 +108,14 @@ std::string load_host_text(const stored::run_record::load_host& host) {
 
 std::string load_generator_text(const stored::run_record& run) {
   const stored::number& floor = run.harness.floor.cycles_per_s;
+  const stored::distribution& lag = run.durations.thread_lag;
   return fmt::format(
-      "timer lag p99 {}, loop lag p99 {}, host stall p99.9 {}; {} cores used, busiest thread {}{}",
-      ns_text(run.durations.timer_lag.p99_ns), ns_text(run.durations.loop_lag.p99_ns),
-      ns_text(run.durations.hiccup.p999_ns), shown_number(run.harness.cpu_cores_used, 2),
-      shown_share(run.harness.busiest_worker_share),
+      "timer lag p99 {}, {}loop lag p99 {}, host stall p99.9 {}; {} cores used, busiest thread "
+      "{}{}",
+      ns_text(run.durations.timer_lag.p99_ns),
+      lag.count > 0 ? "thread lag p99 " + ns_text(lag.p99_ns) + ", " : "",
+      ns_text(run.durations.loop_lag.p99_ns), ns_text(run.durations.hiccup.p999_ns),
+      shown_number(run.harness.cpu_cores_used, 2), shown_share(run.harness.busiest_worker_share),
       floor > 0 ? "; " + shown_number(floor, 0) + " cycles/s without a server" : "");
 }
 

@@ -87,7 +87,9 @@ std::string figures_text(const recorded_run& run, const row& r) {
     return "limited by the load generator: actual performance is at least this good";
   std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
   if (run.verdict.saturated) {
-    text += "; saturated: the lock could not keep up";
+    text += r.bound && r.affected.throughput
+                ? "; saturated: the lock or this machine could not keep up"
+                : "; saturated: the lock could not keep up";
   }
   if (r.bound) text += "; host noise may have made the marked values worse";
   return text;

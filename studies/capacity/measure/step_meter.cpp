@@ -270,8 +270,9 @@ step_noise step_meter::noise() const {
 // explain their latency. Otherwise the step would have failed without it.
 bool step_meter::is_disturbed(const probe_result& r, double steal_share) const {
   constexpr double usual_utilization = 0.75;  // of a step near the limit
-  const noise::stalls host{
-      .wake_delays = &loop_lag_, .start_delays = &timer_lag_, .utilization = usual_utilization};
+  const noise::stalls host{.wake_delays = noise::delays(loop_lag_),
+                           .start_delays = noise::delays(timer_lag_),
+                           .utilization = usual_utilization};
   const double stolen = steal_share > noise::least_steal ? steal_share : 0;
   const auto granted = static_cast<double>(responses_.count());
   const auto failed = static_cast<double>(failed_);
@@ -286,7 +287,7 @@ bool step_meter::is_disturbed(const probe_result& r, double steal_share) const {
     const std::int64_t reach_ns =
         goal.limit_ns + std::llround(2e9 * std::max(noise().longest_lag_s, stall_s));
     const double beyond =
-        (granted * noise::share_above(&responses_, static_cast<double>(reach_ns))) +
+        (granted * noise::delays(responses_).share_above(static_cast<double>(reach_ns))) +
         (reach_ns < wait_ns_ ? failed : 0);
     if (r.objectives[i].late.share - lagged > goal.allowed() ||
         beyond > goal.allowed() * (granted + failed))

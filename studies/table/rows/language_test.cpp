@@ -38,7 +38,8 @@ TEST(language, every_reason_of_the_verdict_is_translated) {
   m.closed_loop = false;
   m.offered_per_s = 100;
   m.achieved_per_s = 10;
-  m.floor_rate_per_s = 50;
+  m.clients_all_busy = true;
+  m.lag_per_call_ns = m.call_ns = 1e6;
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
   m.dropped = 5;
   for (const auto& more : run::judge(m).reasons) reasons.push_back(more);
