@@ -86,6 +86,10 @@ class counters_on : public testing::TestWithParam<std::string> {
           fmt::format("stop.at_most={}s", at_most / 1s)}) {
       words.insert(words.end(), {"--set", set});
     }
+    // Sweeps follow the clock, so a slow disk would add them to the cost of a grant.
+    for (const json& option : row.at("options")) {
+      if (option.at("name") == "sweep") words.insert(words.end(), {"--set", "options.sweep=off"});
+    }
     const ended e = run(dir_.path(), words, at_most + 30s);
     if (const auto passed = passed_or_noisy(e); !passed) return lock + ": " + passed.message();
     const json costs = read_json(only_folder(dir_ / lock) / "run.json").at("cost_per_acquire");
