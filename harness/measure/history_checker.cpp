@@ -33,24 +33,24 @@ history_checker::history_checker(const shape& s, const window& w)
       sample_(s.keys, s.hot_keys, w.sample.listed_keys()),
       last_sample_(sample_),
       keys_(index_for(s)),
+      clients_(s.clients, s.steps),
       unserved_(std::make_unique<check::unserved_log>(
-          keys_, check::unserved_log::shape{s.clients, s.steps, s.holders, s.retry_pause_ns,
-                                            s.hides_retries, s.clients_per_instance})),
+          keys_, check::unserved_log::shape{clients_, s.holders, s.retry_pause_ns, s.hides_retries,
+                                            s.clients_per_instance})),
       exclusion_(keys_, s.clocks, s.holders, check::exclusion::usually_kept, s.expiry_ns),
-      exposure_(keys_, s.clients, s.competitors, s.holders),
-      tokens_(s.lock_has.has(feature::fencing_token) ? s.keys : 1, s.clients,
+      exposure_(keys_, clients_, s.competitors, s.holders),
+      tokens_(s.lock_has.has(feature::fencing_token) ? s.keys : 1, clients_,
               s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(keys_),
       handoffs_(keys_, s.clocks != nullptr),
-      waits_({keys_, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
-              s.operations}),
-      blocked_(keys_, s.clients, s.lease_ns),
+      waits_({keys_, clients_, s.clients_per_instance, s.holders, s.mixes_readers, s.operations}),
+      blocked_(keys_, clients_, s.lease_ns),
       fairness_(keys_),
-      attempts_(s.clients),
-      uses_(s.clients * s.steps),
+      attempts_(clients_),
+      uses_(clients_),
       outcomes_(s.clients) {
   found_.grants_by_client.resize(s.clients);
-  if (s.keeps_grants) log_.emplace(keys_, s.clients, s.steps);
+  if (s.keeps_grants) log_.emplace(keys_, clients_);
   if (s.guards_rows) overwrites_.emplace(keys_);
   if (s.steps > 1) graph_.emplace(s.clients, s.holders, s.least_deadlock_ns, keys_);
 }
@@ -160,7 +160,7 @@ void history_checker::narrow(std::uint64_t limit) {
   const check::key_sample before = sample_;
   if (!sample_.narrow(limit)) return;
   unserved_->stop_watching_clients();
-  for (std::size_t seat = 0; seat < uses_.size(); ++seat) {
+  for (std::size_t seat = 0; seat < clients_.seats(); ++seat) {
     const key_use& use = uses_[seat];
     if ((use.waiting || use.holding) && !sample_.keeps(use.key)) drop(seat);
   }
@@ -183,7 +183,7 @@ event history_checker::last_event(std::size_t seat, std::int64_t at_ns) const {
   const key_use& use = uses_[seat];
   return {.at_ns = at_ns,
           .key = use.key,
-          .client = static_cast<std::uint32_t>(seat / shape_.steps),
+          .client = clients_.client_of(seat),
           .kind = use.holding ? event_kind::released : event_kind::ended,
           .step = use.step};
 }
@@ -297,7 +297,7 @@ void history_checker::ended(const event& e) {
   if (e.cut) waits_.died(e);
   waits_.ended(e, weight_of(e));
   exposure_.ended(e);
-  if (log_) log_->ended(e);
+  if (log_) log_->ended(auto(e));
 }
 
 void history_checker::refused(const event& e) {
@@ -414,14 +414,14 @@ void history_checker::change_in_flight(std::int64_t at_ns, int by) {
 }
 
 void history_checker::end_open_attempts(std::int64_t end_ns) {
-  for (std::size_t seat = 0; seat < uses_.size(); ++seat) {
+  for (std::size_t seat = 0; seat < clients_.seats(); ++seat) {
     // The last release may have been cut short.
     if (shape_.dirty != nullptr) shape_.dirty->add(uses_[seat].key);
     if (!uses_[seat].waiting) continue;
     const event last = last_event(seat, end_ns);
     waits_.ended(last, weight_of(last));
   }
-  for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
+  for (std::uint32_t client = 0; client < clients_.size(); ++client) {
     const attempt& a = attempts_[client];
     if (a.open) count_wait(client, end_ns);
     if (!a.open || !window_.contains(a.due_ns)) continue;

@@ -21,6 +21,7 @@
 #include "harness/base/stats/histogram.hpp"
 #include "harness/measure/check/aftermath.hpp"
 #include "harness/measure/check/blocked_keys.hpp"
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/exclusion.hpp"
 #include "harness/measure/check/exposure.hpp"
 #include "harness/measure/check/guard.hpp"
@@ -214,7 +215,7 @@ class history_checker {
     bool waiting = false;
     bool holding = false;
   };
-  key_use& use_of(const check::event& e) { return uses_[check::seat_of(e, shape_.steps)]; }
+  key_use& use_of(const check::event& e) { return uses_.at_seat_of(e); }
   check::event last_event(std::size_t seat, std::int64_t at_ns) const;
   void end_open_attempts(std::int64_t end_ns);
 
@@ -229,6 +230,7 @@ class history_checker {
   check::key_sample last_sample_;  // the last one that was not empty
   std::vector<dropping> droppings_;
   const check::shared_keys keys_;
+  const check::shared_clients clients_;
   const std::unique_ptr<check::unserved_log> unserved_;
   check::exclusion exclusion_;
   check::exposure exposure_;
@@ -240,8 +242,8 @@ class history_checker {
   std::optional<check::grant_log> log_;
   std::optional<check::overwrites> overwrites_;
   check::key_map<std::optional<stats::key_fairness>> fairness_;
-  std::vector<attempt> attempts_;           // the latest of each client
-  std::vector<key_use> uses_;               // by seat
+  check::client_map<attempt> attempts_;     // the latest of each client
+  check::client_map<key_use> uses_;         // by seat
   std::optional<waits::wait_graph> graph_;  // only if attempts take several keys
   stats::client_outcomes outcomes_;
   gap_finder gaps_;

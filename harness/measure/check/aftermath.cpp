@@ -221,7 +221,7 @@ void grant_log::forget(std::uint32_t key) {
 void grant_log::granted(const event& e) {
   key_demand& k = keys_[e.key];
   --k.waiters;
-  last_of_seat_[seat_of(e, steps_)] = grants_.size();
+  last_of_seat_.at_seat_of(e) = grants_.size();
   grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns, no_grant, k.asked_ns, k.denied_ns,
                      e.shared, k.freed_ns, std::exchange(k.doubt_ns, 0)});
   if (!e.shared) k.denied_ns = 0;
@@ -229,7 +229,7 @@ void grant_log::granted(const event& e) {
 }
 
 void grant_log::released(const event& e) {
-  const std::size_t last = last_of_seat_[seat_of(e, steps_)];
+  const std::size_t last = last_of_seat_.at_seat_of(e);
   if (last != none) grants_[last].released_ns = e.at_ns;
   keys_[e.key].freed_ns = e.at_ns;
 }

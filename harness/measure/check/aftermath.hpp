@@ -4,6 +4,7 @@
 // it hit a client or something that all clients depend on.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"
 
@@ -45,9 +47,10 @@ struct unserved_key {
 // afterwards: 72 bytes each. Events in order of time. One thread.
 class grant_log {
  public:
-  // `steps`: the most keys of one attempt.
-  grant_log(const shared_keys& keys, std::size_t clients, std::uint32_t steps = 1)
-      : steps_(steps), keys_(keys), last_of_seat_(clients * steps, none) {}
+  grant_log(const shared_keys& keys, const shared_clients& clients)
+      : keys_(keys), last_of_seat_(clients) {
+    std::ranges::fill(last_of_seat_.all(), none);
+  }
 
   void began(const event& e);
   void ended(const event& e);
@@ -78,9 +81,8 @@ class grant_log {
   static void add_if_unserved(std::uint32_t key, const key_demand& k,
                               std::vector<unserved_key>& to);
 
-  std::uint32_t steps_;
   key_map<key_demand> keys_;
-  std::vector<std::size_t> last_of_seat_;  // its last grant: where in grants_
+  client_map<std::size_t> last_of_seat_;  // its last grant: where in grants_
   std::vector<grant_stamp> grants_;
   std::vector<unserved_key> forgotten_;
 };

@@ -9,6 +9,7 @@
 #include <limits>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"
 
@@ -30,7 +31,7 @@ struct suspect_key {
 
 class blocked_keys {
  public:
-  blocked_keys(const shared_keys& keys, std::size_t clients, std::int64_t lease_ns)
+  blocked_keys(const shared_keys& keys, const shared_clients& clients, std::int64_t lease_ns)
       : lease_ns_(lease_ns), keys_(keys), attempts_(clients) {}
 
   // `draining`: clients start no more attempts.
@@ -74,7 +75,7 @@ class blocked_keys {
 
   std::int64_t lease_ns_;
   key_map<key_state> keys_;
-  std::vector<attempt> attempts_;  // the latest of each client
+  client_map<attempt> attempts_;  // the latest of each client
   std::vector<suspect_key> freed_;
   std::int64_t outage_ns_ = 0;  // the last time a server was unavailable
 };

@@ -6,7 +6,7 @@
 
 namespace lockmark::check {
 
-exposure::exposure(const shared_keys& keys, std::size_t clients, std::size_t competitors,
+exposure::exposure(const shared_keys& keys, const shared_clients& clients, std::size_t competitors,
                    std::uint32_t holders)
     : keys_(keys),
       requests_(clients),

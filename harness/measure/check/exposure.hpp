@@ -26,6 +26,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"
 
@@ -34,7 +35,7 @@ namespace lockmark::check {
 class exposure {
  public:
   // `holders` as in exclusion. Without a second competitor for a key nothing is looked at.
-  exposure(const shared_keys& keys, std::size_t clients, std::size_t competitors,
+  exposure(const shared_keys& keys, const shared_clients& clients, std::size_t competitors,
            std::uint32_t holders);
 
   void began(const event& e);
@@ -84,7 +85,7 @@ class exposure {
   void leave(std::uint32_t client);
 
   key_map<key_state> keys_;
-  std::vector<request> requests_;  // by client: its last one
+  client_map<request> requests_;  // the last one of each client
   bool looks_;
   std::uint32_t most_holders_;
   std::uint64_t chances_ = 0;

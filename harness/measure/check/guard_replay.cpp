@@ -4,10 +4,10 @@ namespace lockmark::check {
 
 void guard_replay::see(const event& e) {
   const access now{.at_ns = e.at_ns, .token = fenced_ ? e.token : 0, .client = e.client};
-  if (e.kind == event_kind::granted) reads_[seat_of(e, steps_)] = now;
+  if (e.kind == event_kind::granted) reads_[seat_of(e, clients_)] = now;
   if (!e.guarded) return;
   key_state& key = keys_[e.key];
-  if (e.kind == event_kind::released) return write(key, reads_[seat_of(e, steps_)], now);
+  if (e.kind == event_kind::released) return write(key, reads_[seat_of(e, clients_)], now);
   see_token(key, now);
   if (now.token != 0) key.last_shown = now;
 }

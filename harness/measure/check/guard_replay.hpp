@@ -20,7 +20,7 @@ class guard_replay {
   // `steps`: the most keys of one attempt.
   guard_replay(std::size_t clients, bool fenced, const clock_errors* clocks,
                std::uint32_t steps = 1)
-      : fenced_(fenced), steps_(steps), clocks_(clocks), reads_(clients * steps) {}
+      : fenced_(fenced), clients_(clients), clocks_(clocks), reads_(clients * steps) {}
 
   // The next event, in order of time.
   void see(const event& e);
@@ -45,7 +45,7 @@ class guard_replay {
   void write(key_state& key, const access& read, const access& now);
 
   bool fenced_;
-  std::uint32_t steps_;
+  std::size_t clients_;
   const clock_errors* clocks_;
   std::vector<access> reads_;  // the latest of each seat
   std::unordered_map<std::uint32_t, key_state> keys_;

@@ -83,9 +83,10 @@ struct event {
   }
 };
 
-// Numbers the keys that the clients of a run can use at the same time, `steps` for each client.
-inline std::size_t seat_of(const event& e, std::uint32_t steps) {
-  return (std::size_t{e.client} * steps) + (e.step > 0 ? e.step - 1U : 0U);
+// Numbers the keys that the clients of a run can use at the same time: first the first key of each
+// client, then the second ones, and so on.
+inline std::size_t seat_of(const event& e, std::size_t clients) {
+  return e.client + (clients * (e.step > 0 ? e.step - 1U : 0U));
 }
 
 class event_writer;  // event_ring.hpp

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/clock_errors.hpp"
 #include "harness/measure/check/history.hpp"
 
@@ -29,21 +30,22 @@ class token_order {
 
   // `holders`: how many clients may hold a key at once; 0: any number. `clocks`: theirs; null: they
   // share one.
-  token_order(std::size_t keys, std::size_t clients, std::uint32_t holders,
+  token_order(std::size_t keys, const shared_clients& clients, std::uint32_t holders,
               const clock_errors* clocks = nullptr)
       : last_(std::min(keys, max_remembered_keys)),
-        known_(holders == 1 ? 0 : clients),
+        known_(clients),
+        is_exclusive_(holders == 1),
         clocks_(clocks) {}
 
   void began(const event& e) {
-    if (!known_.empty()) known_[e.client] = last_of(e.key);
+    if (!is_exclusive_) known_[e.client] = last_of(e.key);
   }
 
   // Tokens begin at 1. A key whose grants carry none (0) has no order to check: a user's lock
   // client may or may not have tokens.
   void granted(const event& e) {
     seen& last = last_of(e.key);
-    const seen& before = known_.empty() ? last : known_[e.client];
+    const seen& before = is_exclusive_ ? last : known_[e.client];
     if (e.token == 0 && before.token == 0) return;
     if (e.token <= before.token && is_later(e, before) && !resumes_own_grant(e)) ++stale_;
     if (e.token > last.token) last = {e.token, e.at_ns, e.client, e.key};
@@ -76,7 +78,7 @@ class token_order {
     const auto own = unreleased_.find({e.key, e.client});
     if (own == unreleased_.end() || own->second != e.token) return false;
     const seen& last = last_[e.key % max_remembered_keys];
-    return !known_.empty() || (last.token == e.token && last.client == e.client);
+    return !is_exclusive_ || (last.token == e.token && last.client == e.client);
   }
 
   bool is_later(const event& e, const seen& s) const {
@@ -84,8 +86,9 @@ class token_order {
     return error_ns == 0 || e.at_ns - s.at_ns > error_ns;
   }
 
-  std::vector<seen> last_;   // by key
-  std::vector<seen> known_;  // by client, when its request began; empty: one may hold
+  std::vector<seen> last_;  // by key
+  client_map<seen> known_;  // when the client's request began
+  bool is_exclusive_;
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> unreleased_;  // by key, client
   const clock_errors* clocks_;
   std::uint64_t stale_ = 0;

@@ -13,11 +13,11 @@ unserved_log::unserved_log(const shared_keys& keys, const shape& s)
     : shape_(s),
       permits_(s.holders == 0 ? UINT32_MAX : s.holders),
       keys_(keys),
-      seats_(s.clients * s.steps),
+      seats_(s.clients),
       clients_(s.clients) {}
 
 void unserved_log::see(const event& e) {
-  const auto seat = static_cast<std::uint32_t>(seat_of(e, shape_.steps));
+  const auto seat = static_cast<std::uint32_t>(seat_of(e, shape_.clients.size()));
   seat_state& s = seats_[seat];
   if (e.kind == event_kind::began) return began(seat, e);
   if (s.now == step::idle) return;
@@ -56,7 +56,7 @@ void unserved_log::see(const event& e) {
 }
 
 void unserved_log::drop(const event& e) {
-  move(static_cast<std::uint32_t>(seat_of(e, shape_.steps)), step::idle, e.at_ns);
+  move(static_cast<std::uint32_t>(seat_of(e, shape_.clients.size())), step::idle, e.at_ns);
 }
 
 void unserved_log::began(std::uint32_t seat, const event& e) {
@@ -150,11 +150,11 @@ void unserved_log::granted(const seat_state& s, const event& e) {
 // At the grant `e`. A request that was served at once is not one that waited.
 void unserved_log::extend_for_waiters(watch& w, key_state& k, event e) const {
   const bool is_worth_search = asking_ > 1 && e.at_ns - w.open.from_ns > least_unserved_ns;
-  for (std::uint32_t seat = 0; is_worth_search && seat < seats_.size(); ++seat) {
+  for (std::uint32_t seat = 0; is_worth_search && seat < shape_.clients.seats(); ++seat) {
     const seat_state& s = seats_[seat];
     if (s.now != step::asking || e.at_ns - s.since_ns <= prompt_ns) continue;
     if (s.key != &k && !(&w == &all_ && s.key->is_wanted)) continue;
-    e.client = seat / shape_.steps;
+    e.client = shape_.clients.client_of(seat);
     extend(w, *s.key, e);
   }
   if (w.open.until_ns < e.at_ns) extend(w, k, e);
@@ -189,9 +189,10 @@ void unserved_log::update_watches(key_state& k, std::int64_t at_ns) {
       k.users == 1 && k[step::asking] == 1 && k.doubt_until_ns == 0 && is_awake(seats_[k.seats]);
   const std::uint32_t before = std::exchange(k.lone_seat, has_lone_waiter ? k.seats : no_seat);
   if (before == k.lone_seat) return;
-  if (has_lone_waiter) return set_running(clients_[k.seats / shape_.steps], true, at_ns, 1);
+  if (has_lone_waiter)
+    return set_running(clients_[shape_.clients.client_of(k.seats)], true, at_ns, 1);
   // The waiter may have slept through this much, or its request was on the way.
-  watch& own = clients_[before / shape_.steps];
+  watch& own = clients_[shape_.clients.client_of(before)];
   const std::int64_t blind_ns =
       (2 * latency_ns_) + (seats_[before].was_refused ? shape_.retry_pause_ns : 0);
   set_running(own, false, std::max(own.started_ns, at_ns - blind_ns), 0);
@@ -214,7 +215,7 @@ void unserved_log::note_doubt(key_state& k, std::int64_t from_ns, std::int64_t u
 }
 
 // The request of this event was still not served.
-void unserved_log::extend(watch& w, key_state& k, const event& e) const {
+void unserved_log::extend(watch& w, key_state& k, event e) const {
   unserved_interval& i = w.open;
   i.has_many_clients = i.has_many_clients || (i.length_ns() > 0 && i.client != e.client);
   i.waiters |= instance_bit(e.client);
@@ -275,9 +276,8 @@ bool unserved_log::is_beyond_chance(const unserved_interval& of_client) const {
 std::vector<unserved_interval> unserved_log::finish() {
   keys_.for_each([this](auto, const key_state& k) { keep(k.unserved, unserved_scope::key); });
   keep(all_, unserved_scope::all);
-  for (const watch& w : clients_) {
-    if (watches_clients_) keep(w, unserved_scope::client);
-  }
+  for (std::size_t client = 0; watches_clients_ && client < shape_.clients.size(); ++client)
+    keep(clients_[client], unserved_scope::client);
   std::vector<unserved_interval> all;
   for (const auto& heap : kept_) all.insert(all.end(), heap.begin(), heap.end());
   for (unserved_interval& i : all) {

@@ -15,6 +15,7 @@
 #include <array>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"
 #include "harness/measure/check/unserved_interval.hpp"
@@ -24,8 +25,7 @@ namespace lockmark::check {
 class unserved_log {
  public:
   struct shape {
-    std::size_t clients = 1;
-    std::uint32_t steps = 1;    // the most keys of one attempt
+    shared_clients clients = 1;
     std::uint32_t holders = 1;  // of a key at once; 0: any number
     std::int64_t retry_pause_ns = 0;
     // A waiter that has met a holder may sleep inside its call for any length of time.
@@ -97,15 +97,15 @@ class unserved_log {
   void update_watches(key_state& k, std::int64_t at_ns);
   static void set_running(watch& w, bool runs, std::int64_t at_ns, std::int64_t requests);
   static void note_doubt(key_state& k, std::int64_t from_ns, std::int64_t until_ns);
-  [[gnu::noinline]] void extend(watch& w, key_state& k, const event& e) const;
+  [[gnu::noinline]] void extend(watch& w, key_state& k, event e) const;
   [[gnu::noinline]] void keep(const watch& w, unserved_scope scope);
   bool is_beyond_chance(const unserved_interval& of_client) const;
 
   const shape shape_;
   const std::uint32_t permits_;
   key_map<key_state> keys_;
-  std::vector<seat_state> seats_;
-  std::vector<watch> clients_;
+  client_map<seat_state> seats_;
+  client_map<watch> clients_;
   watch all_;
   const watch blank_{};  // copying it is faster than the code that g++ generates to clear a watch
   std::array<std::vector<unserved_interval>, 3> kept_;  // by scope; heaps with the shortest first

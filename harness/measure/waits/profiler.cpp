@@ -34,7 +34,7 @@ profiler::profiler(const shape& s)
     : shape_(s),
       permits_(s.holders == 0 ? UINT32_MAX : s.holders),
       keys_(s.keys),
-      clients_(s.clients * s.steps),
+      clients_(s.clients),
       coupling_(s.clients_per_process) {
   if (s.operations > 1) profile_.held_by_operation_ns.resize(s.operations);
 }
@@ -108,7 +108,7 @@ void profiler::began(const event& e) {
   ++k.waiters;
   k.waiting_writers += c.is_reader ? 0 : 1;
   if (e.step == 0) return;
-  stepped_.resize(shape_.clients);
+  stepped_.resize(shape_.clients.size());
   if (e.step == 1) stepped_[e.client] = {.due_ns = c.due_ns};
 }
 
@@ -224,7 +224,7 @@ void profiler::end_wait(client_state& c, const event& e, double weight) {
 }
 
 // If only a sample of the keys is checked, an attempt is seen whole only if all its keys are in it.
-void profiler::add_step(const event& e, const split& parts, double weight) {
+void profiler::add_step(event e, const split& parts, double weight) {
   stepped_attempt& a = stepped_[e.client];
   ++a.steps;
   a.weight *= weight;
@@ -234,7 +234,7 @@ void profiler::add_step(const event& e, const split& parts, double weight) {
 
 // The time that no step accounts for is that of the query on the second connection.
 void profiler::settled(const event& e) {
-  stepped_.resize(shape_.clients);
+  stepped_.resize(shape_.clients.size());
   stepped_attempt a = std::exchange(stepped_[e.client], {});
   if (a.steps != e.step || e.cut) return;
   const std::int64_t response_ns = e.at_ns - a.due_ns - e.excluded_ns();
@@ -242,13 +242,13 @@ void profiler::settled(const event& e) {
   profile_.add(a.parts, response_ns, a.weight);
 }
 
-void profiler::keep_as_slow(const client_state& c, const event& e, const split& parts) {
+void profiler::keep_as_slow(const client_state& c, event e, const split& parts) {
   std::vector<turn> turns;
   const auto add_if_overlapping = [&](const turn& t) {
     if (t.key == e.key && t.release_ended_ns > c.began_ns) turns.push_back(t);
   };
   std::ranges::for_each(awaited_turns_, add_if_overlapping);
-  for (const client_state& other : clients_) {
+  for (const client_state& other : clients_.all()) {
     if (other.now == step::holding || other.now == step::releasing) add_if_overlapping(other.its);
   }
   std::ranges::sort(turns, {}, &turn::granted_ns);
@@ -311,14 +311,14 @@ void profiler::forget(std::uint32_t key) {
 }
 
 void profiler::window_ended(std::int64_t at_ns) {
-  for (const client_state& c : clients_) {
+  for (const client_state& c : clients_.all()) {
     if (c.now == step::waiting && c.key->claims != 0) advance(*c.key, at_ns);
   }
   in_window_ = false;
   std::map<std::uint32_t, key_queue> queues;
-  for (std::uint32_t seat = 0; seat < clients_.size(); ++seat) {
+  for (std::uint32_t seat = 0; seat < shape_.clients.seats(); ++seat) {
     const client_state& c = clients_[seat];
-    const std::uint32_t number = seat / shape_.steps;
+    const std::uint32_t number = shape_.clients.client_of(seat);
     // A call that hangs has been counted as in doubt, but its client is still in it.
     const step doing = c.now == step::idle ? c.unanswered : c.now;
     if (doing == step::idle) continue;

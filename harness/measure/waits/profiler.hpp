@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "harness/measure/check/client_map.hpp"
 #include "harness/measure/check/history.hpp"
 #include "harness/measure/check/key_map.hpp"
 #include "harness/measure/waits/coupling_meter.hpp"
@@ -28,11 +29,10 @@ class profiler {
  public:
   struct shape {
     check::shared_keys keys = 1;
-    std::size_t clients = 1;
+    check::shared_clients clients = 1;
     std::uint32_t clients_per_process = 1;
     std::uint32_t holders = 1;   // of a key at once; 0: any number
     bool mixes_readers = false;  // with writers
-    std::uint32_t steps = 1;     // the most keys of one attempt
     std::size_t operations = 1;
   };
   explicit profiler(const shape& s);
@@ -112,22 +112,19 @@ class profiler {
     split parts{.attempts = 1};
   };
 
-  client_state& state_of(const check::event& e) {
-    return clients_[check::seat_of(e, shape_.steps)];
-  }
+  client_state& state_of(const check::event& e) { return clients_.at_seat_of(e); }
   void advance(key_state& k, std::int64_t at_ns);
   [[gnu::noinline]] void count_behind_dead(const key_state& k, std::int64_t passed_ns);
   void catch_up(client_state& c, std::int64_t at_ns);
-  [[gnu::noinline]] void add_step(const check::event& e, const split& parts, double weight);
+  [[gnu::noinline]] void add_step(check::event e, const split& parts, double weight);
   void end_wait(client_state& c, const check::event& e, double weight);
-  [[gnu::noinline]] void keep_as_slow(const client_state& c, const check::event& e,
-                                      const split& parts);
+  [[gnu::noinline]] void keep_as_slow(const client_state& c, check::event e, const split& parts);
   void end_release(client_state& c, std::int64_t at_ns);
 
   const shape shape_;
   const std::uint32_t permits_;
   check::key_map<key_state> keys_;
-  std::vector<client_state> clients_;
+  check::client_map<client_state> clients_;
   std::vector<stepped_attempt> stepped_;  // by client; grows when needed
   std::vector<turn> awaited_turns_;       // a ring of finished turns for which somebody waited
   std::size_t turns_kept_ = 0;

@@ -32,7 +32,7 @@ void feed(profiler& to, const event& e, double weight = 1) {
 class random_history {
  public:
   random_history(std::uint64_t seed, const profiler::shape& s)
-      : random_(seed), shape_(s), profiler_(s), clients_(s.clients) {}
+      : random_(seed), shape_(s), profiler_(s), clients_(s.clients.size()) {}
 
   void run(std::int64_t ticks) {
     for (now_ = 100; now_ < ticks; ++now_) {
