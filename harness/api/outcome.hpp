@@ -6,6 +6,7 @@
 
 #include <cassert>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -47,18 +48,21 @@ constexpr std::string_view name_of(doubt d) {
 template <class T>
 class [[nodiscard]] outcome {
  public:
-  outcome(const T& value) : ending_(std::in_place_index<0>, value) {}
-  outcome(T&& value) : ending_(std::in_place_index<0>, std::move(value)) {}
-  outcome(refusal r) : ending_(std::in_place_index<1>, r) {}
-  outcome(doubt d) : ending_(std::in_place_index<2>, d) {}
+  outcome(const T& value) : value_(value) {}
+  outcome(T&& value) : value_(std::move(value)) {}
+  outcome(refusal r) : failure_(r) {}
+  outcome(doubt d) : failure_(d) {}
 
-  bool done() const { return ending_.index() == 0; }
-  bool refused() const { return ending_.index() == 1; }
+  bool done() const { return value_.has_value(); }
+  bool refused() const { return failure_.index() == 1; }
   bool refused(refusal r) const { return refused() && why_refused() == r; }
-  bool in_doubt() const { return ending_.index() == 2; }
+  bool in_doubt() const { return failure_.index() == 2; }
 
   // REQUIRES: done().
-  const T& value() const { return *get<0>(); }
+  const T& value() const {
+    assert(done());
+    return *value_;
+  }
   // REQUIRES: refused().
   refusal why_refused() const { return *get<1>(); }
   // REQUIRES: in_doubt().
@@ -74,11 +78,13 @@ class [[nodiscard]] outcome {
  private:
   template <std::size_t I>
   const auto* get() const {
-    assert(ending_.index() == I);
-    return std::get_if<I>(&ending_);
+    assert(failure_.index() == I);
+    return std::get_if<I>(&failure_);
   }
 
-  std::variant<T, refusal, doubt> ending_;
+  // One variant of all three would take longer to move and to destroy.
+  std::optional<T> value_;
+  std::variant<std::monostate, refusal, doubt> failure_;
 };
 
 // The value of an outcome that carries none.

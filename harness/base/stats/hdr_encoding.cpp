@@ -9,6 +9,7 @@
 #include "harness/base/base64.hpp"
 #include "harness/base/byte_reader.hpp"
 #include "harness/base/byte_writer.hpp"
+#include "harness/base/invariant.hpp"
 
 namespace lockmark::stats {
 namespace {
@@ -112,16 +113,24 @@ std::string encode_v2(const histogram& source) {
          big_endian(std::bit_cast<std::uint64_t>(1.0), 8) + payload;
 }
 
+// Counts have few repeats other than runs, so looking for more takes twice the time and gains
+// nothing.
 std::string encode_compressed(const histogram& source) {
-  const std::string plain = encode_v2(source);
-  uLongf size = compressBound(static_cast<uLong>(plain.size()));
-  std::string packed(size, '\0');
-  if (compress(reinterpret_cast<Bytef*>(packed.data()), &size,
-               reinterpret_cast<const Bytef*>(plain.data()),
-               static_cast<uLong>(plain.size())) != Z_OK) {
+  constexpr int memory_level = 6;
+  std::string plain = encode_v2(source);
+  z_stream stream{};
+  if (deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS, memory_level, Z_RLE) != Z_OK)
     throw encoding_error("zlib cannot compress a histogram: out of memory");
-  }
-  return (big_endian(compressed_cookie, 4) + big_endian(size, 4)).append(packed, 0, size);
+  std::string packed(deflateBound(&stream, plain.size()), '\0');
+  stream.next_in = reinterpret_cast<Bytef*>(plain.data());
+  stream.avail_in = static_cast<uInt>(plain.size());
+  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
+  stream.avail_out = static_cast<uInt>(packed.size());
+  const int status = deflate(&stream, Z_FINISH);
+  packed.resize(stream.total_out);
+  deflateEnd(&stream);
+  invariant(status == Z_STREAM_END, "deflateBound() leaves enough room");
+  return big_endian(compressed_cookie, 4) + big_endian(packed.size(), 4) + packed;
 }
 
 std::string encode_base64(const histogram& source) {
