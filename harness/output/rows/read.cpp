@@ -2,6 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <future>
+#include <thread>
+
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/json_depth.hpp"
@@ -74,6 +78,23 @@ json parse_result(std::string_view text, const std::string& file, const char* ve
 recorded_run read_run(const fs::path& path) {
   const fs::path file = fs::is_directory(path) ? path / "run.json" : path;
   return run_in(text_in(file), file);
+}
+
+std::vector<recorded_run> read_runs(const std::vector<fs::path>& paths) {
+  constexpr std::size_t fewest_per_thread = 16;
+  const std::size_t each = std::max(
+      fewest_per_thread, 1 + (paths.size() / std::max(1U, std::thread::hardware_concurrency())));
+  std::vector<recorded_run> runs(paths.size());
+  const auto read_from = [&](std::size_t first) {
+    for (std::size_t n = first; n < std::min(first + each, paths.size()); ++n)
+      runs[n] = read_run(paths[n]);
+  };
+  std::vector<std::future<void>> others;
+  for (std::size_t first = each; first < paths.size(); first += each)
+    others.push_back(std::async(std::launch::async, read_from, first));
+  read_from(0);
+  for (std::future<void>& part : others) part.get();
+  return runs;
 }
 
 recorded_run run_in(std::string_view text, const fs::path& file) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "harness/analysis/stored/run_record.hpp"
 
@@ -33,7 +34,10 @@ class recorded_run : public stored::run_record {
 // incomplete. Throws usage_error: no such file, not JSON, an unknown schema version.
 recorded_run read_run(const std::filesystem::path& path);
 
-// The same from the text of a run.json; `file` only names it and is not read.
+// Reads them on all cores. Throws the error of the first one that cannot be read.
+std::vector<recorded_run> read_runs(const std::vector<std::filesystem::path>& paths);
+
+// The same as read_run() from the text of a run.json; `file` only names it and is not read.
 recorded_run run_in(std::string_view text, const std::filesystem::path& file);
 
 // Parses a saved result whose `version_field` must be 1.x. `kind` is what the file should be, such

@@ -56,6 +56,23 @@ TEST_F(read_test, by_folder_or_file) {
   }
 }
 
+TEST_F(read_test, many_runs_keep_their_order_and_report_the_first_error) {
+  write(run::sample_run{}.r);
+  std::vector<fs::path> paths;
+  for (int n = 0; n < 70; ++n) {
+    fs::create_directory(paths.emplace_back(path_ / std::to_string(n)));
+    fs::copy_file(path_ / "run.json", paths.back() / "run.json");
+  }
+  const std::vector<recorded_run> runs = read_runs(paths);
+  ASSERT_EQ(runs.size(), paths.size());
+  for (std::size_t n = 0; n < runs.size(); ++n) EXPECT_EQ(runs[n].name, std::to_string(n));
+  for (const char* damaged : {"69", "40", "3"}) {
+    std::ofstream(path_ / damaged / "run.json") << "{";
+    EXPECT_THAT([&] { read_runs(paths); }, testing::ThrowsMessage<usage_error>(testing::HasSubstr(
+                                               (path_ / damaged / "run.json").string())));
+  }
+}
+
 // A folder may be called run.json.
 TEST_F(read_test, a_folder_called_run_json) {
   fs::create_directories(path_ / "run.json");

@@ -210,8 +210,7 @@ std::string report_of_results(const context& c, const report_options& g,
 std::string report_of_runs(const context& c, const report_options& g,
                            const std::vector<std::filesystem::path>& paths) {
   if (g.format == "html") return report::html::page(paths);
-  std::vector<report::recorded_run> runs;
-  for (const std::filesystem::path& path : paths) runs.push_back(report::read_run(path));
+  const std::vector<report::recorded_run> runs = report::read_runs(paths);
   if (g.format == "faults") return rendered_report(fault_result(runs, {}, {}), g);
   if (g.format == "junit") return junit_of_runs(runs);
   if (runs.size() == 1 && g.format == "text" && !g.out.empty())
