@@ -75,6 +75,15 @@ TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
   EXPECT_EQ(advice(), "bottleneck_hot_keys");
 }
 
+TEST_F(busy_clients, do_not_blame_a_starved_machine_whose_cores_they_seldom_need) {
+  r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "0.16"}));
+  r.self.sharing = {.cores = 2, .run_cores = 0.1};
+  r.self.run_queue_cores = 0.16;
+  EXPECT_EQ(advice(), "bottleneck_server");
+  r.self.run_queue_cores = 0.6;
+  EXPECT_EQ(advice(), "bottleneck_starved");
+}
+
 TEST_F(busy_clients, do_not_blame_their_refusals_on_a_starved_machine) {
   r.verdict.reasons.push_back(restored_message("starved", {"1.9", "2", "9.00"}));
   r.found.waits.add({1, {0, 1e7, 0, 0}}, 10'000'000, 8000);

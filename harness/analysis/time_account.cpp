@@ -285,7 +285,7 @@ class accountant {
       slow = find_slow_writes(r_, waits_.busy_ns());
     const bool has_kept_up =
         r_.job.arrives_by_rate() && !r_.verdict.saturated && r_.totals.counts.not_granted() == 0;
-    if (has(finding_type::starved) && !slow && !has_kept_up) return book_starvation();
+    if (is_limited_by_cores(r_) && !slow && !has_kept_up) return book_starvation();
     std::optional<cause> cpu = saturated_server(r_);
     if (!cpu && has(finding_type::generator_cpu)) {
       cpu = cause{cause_kind::load_generator, msg<"bottleneck_generator">(),

@@ -16,6 +16,8 @@ inline constexpr double small_lag_share = 0.1;
 // A wait that is shorter than a usual wake-up counts only if the thread has a lasting queue: on
 // average one request, or this share of its clients.
 inline constexpr double lasting_queue_share = 0.15;
+// The run competes with itself if this many of its threads wait for a core, on average.
+inline constexpr double queuing_threads = 0.5;
 // A queue is assumed to be idle for at least this share of the time, so that a backlog ends.
 inline constexpr double least_spare_share = 0.01;
 

@@ -75,6 +75,9 @@ class Causes(Commands):
         self.assertGreaterEqual(seen["heavy bound"], 10, seen)
         self.play("shared_core", range(12))
 
+    def test_a_starved_machine_is_blamed_only_if_the_run_needed_its_cores(self):
+        self.play("busy_neighbor", range(12))
+
     def test_clear_questions_get_an_answer_on_a_mildly_noisy_host(self):
         seen = self.play("noisy_gate", range(4)) + self.play("noisy_capacity", range(6))
         self.assertEqual(seen["answered"], seen["asked"], seen)

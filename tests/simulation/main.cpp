@@ -100,8 +100,10 @@ class simulated_run {
     r.self.cpu_waiting.reset();
     r.self.times_throttled = 0;
     if (host.value("starved", false)) {
-      r.self.other_programs_cores = r.self.run_queue_cores = 1.5;
-      r.self.sharing = {2, 0.5, r.window_s()};
+      const double demand = host.value("demand_for_cores", 2.0);
+      r.self.other_programs_cores = 1.5;
+      r.self.run_queue_cores = 0.75 * demand;
+      r.self.sharing = {2, 0.25 * demand, r.window_s()};
     }
     if (host.contains("shared_core")) {
       r.harness_cpu = r.busiest_worker = host.at("shared_core");

@@ -4,6 +4,8 @@ A host stalls for about `length` seconds, about once in `every`. It also reports
 whether it is `starved`. The same case on a quiet host gives the true values.
 """
 import dataclasses
+import json
+import re
 
 import generator
 from command_oracle import check_capacity, check_gate
@@ -127,6 +129,32 @@ def play_shared_core(draw, seed, play):
     problems = list(check_ranges(limited, true, small=1.2)) if verdict["valid"] else []
     if verdict["noise"]["source"] != "load_generator":
         problems.append(f"source: lockmark is not named in {verdict['reasons']}")
+    return problems, ["played"]
+
+
+def play_busy_neighbor(draw, seed, play):
+    """A starved machine has an overloaded server. Even seeds seldom need a core, so the server is
+    the limit. With odd ones, lockmark cannot tell which of the two is."""
+    service = draw.choice([0.0005, 0.002])
+    lock = {**draw_lock(draw), "rtt": 0.0004, "service": service}
+    load = {"clients": 32}
+    if seed % 4 > 0:
+        load.update(loop="poisson", rate=f"{draw.uniform(0.7, 0.9) / service:.0f}/s")
+    job = {"load": {"instances": 1, **load}, "keys": "uniform(100000)", "hold": "0s",
+           "warmup": "200ms", "stop": {"duration": "3s"}}
+    demand = draw.uniform(1, 2) if seed % 2 else draw.uniform(0.1, 0.4)
+    host = {"starved": True, "demand_for_cores": demand}
+    run = play(run_case(seed, job, lock, host)).saved("run.json")
+    verdict, headline = run["verdict"], run["conclusion"]["headline"]
+    problems = []
+    if (verdict["bottleneck"]["kind"] == "load_generator") != bool(seed % 2):
+        problems.append(f"cause: {verdict['bottleneck']['text']} at a demand of {demand:.2f} cores")
+    if verdict["bottleneck"]["kind"] == "clients":
+        problems.append(f"cause: more clients would not help, but {verdict['bottleneck']['text']}")
+    if "rate" in load and not verdict["saturated"]:
+        problems.append(f"saturated: the overload is not reported in {headline}")
+    if re.search("the lock (sustained|could not)", json.dumps(run["conclusion"])):
+        problems.append(f"headline: only the lock is blamed in {headline}")
     return problems, ["played"]
 
 

@@ -34,6 +34,7 @@ EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play
                "noisy_capacity": noisy_hosts.play_capacity, "cause": planted_causes.play_cause,
                "slow_generator": noisy_hosts.play_slow_generator,
                "shared_core": noisy_hosts.play_shared_core,
+               "busy_neighbor": noisy_hosts.play_busy_neighbor,
                "root_cause": planted_causes.play_root_cause,
                "peak": peaks.play_peak, "write": writes.play_run,
                "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape,

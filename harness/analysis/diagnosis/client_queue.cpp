@@ -142,12 +142,12 @@ std::optional<message> explain_backlog(result& r) {
   const bool was_served = r.self.unserved_share <= tail_share;
   // A starved run is a bound, with or without a backlog.
   const bool is_stopped = r.account.begins_with_stop();
-  const bool is_own =
-      limit == resource::load_generator ||
-      (limit == resource::host && (is_stopped || !has_finding(v.reasons, finding_type::starved)));
-  const bool has_passed = limit == resource::outage ? !r.account.named.empty()
-                                                    : was_served && (limit == resource::stalls ||
-                                                                     limit == resource::host);
+  const bool has_stalled =
+      limit == resource::host && (is_stopped || !has_finding(v.reasons, finding_type::starved));
+  const bool is_own = limit == resource::load_generator || has_stalled;
+  const bool has_passed = limit == resource::outage
+                              ? !r.account.named.empty()
+                              : was_served && (limit == resource::stalls || has_stalled);
   if (v.saturated && (limit == resource::clients || is_own || has_passed)) {
     v.saturated = false;
     erase_findings(v.reasons, finding_type::dropped);

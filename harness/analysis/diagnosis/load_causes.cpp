@@ -26,7 +26,7 @@ bool calls_queue(const result& r, const wait_analysis& waits) {
   const double usual_ns = std::min(waits.loaded_acquire_ns(), r.median_ns(series::service));
   return lone_ns &&
          usual_ns >= std::max(static_cast<double>(slow_call.count()), clear_factor * *lone_ns) &&
-         !has_finding(r.verdict.reasons, finding_type::starved);
+         !is_limited_by_cores(r);
 }
 
 // A client that has waited since the warm-up has no attempt in the profile.
@@ -239,6 +239,13 @@ std::optional<cause> oversized_burst(const result& r) {
   if (static_cast<double>(holds) * hold_ns <= wait_ns + arrivals_ns) return std::nullopt;
   if (auto both = wait_analysis(r).key_and_pool()) return both;
   return key_cause(msg<"bottleneck_burst">(holds, arg::ns(hold_ns), arg::ns(wait_ns)));
+}
+
+// While none of the run's threads is running or ready to run, more cores would change nothing.
+bool is_limited_by_cores(const result& r) {
+  const double runnable = r.self.sharing.run_cores + r.self.run_queue_cores.value_or(1);
+  return has_finding(r.verdict.reasons, finding_type::starved) &&
+         (is_most(runnable, 1) || fails_without_overload(r));
 }
 
 cause starved_machine(const result& r) {

@@ -29,6 +29,8 @@ std::optional<cause> find_full_pool(const result& r, const wait_analysis& waits)
 std::optional<cause> unindexed_rows(const result& r);
 std::optional<cause> oversized_burst(const result& r);
 
+// Whether the run was starved, and that can explain most of its time or its failures.
+bool is_limited_by_cores(const result& r);
 cause starved_machine(const result& r);
 
 // Describes a run in which no cause dominates.

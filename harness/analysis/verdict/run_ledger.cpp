@@ -7,6 +7,7 @@
 #include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
 #include "harness/base/messages/catalog_verdict.hpp"
+#include "harness/base/noise_thresholds.hpp"
 
 namespace lockmark::verdicts {
 namespace {
@@ -343,8 +344,11 @@ class run_evidence {
   }
 
   std::optional<message> unserved_clients() const {
-    if (const std::optional<double> share = share_granted_as_queue_grew(r_))
-      return msg<"verdict_queue_grew">(success_percent(*share));
+    const bool may_be_machine = machine_may_limit_rate(r_);
+    if (const std::optional<double> share = share_granted_as_queue_grew(r_)) {
+      return (may_be_machine ? msg<"verdict_rate_missed">
+                             : msg<"verdict_queue_grew">)(success_percent(*share));
+    }
     if (const double success = r_.success_rate.value_or(1); success < least_usual_success) {
       const arg::share percent = success_percent(success);
       if (verdict_.saturated && !r_.run.is_closed_loop()) {
@@ -353,7 +357,8 @@ class run_evidence {
       }
       return (r_.has_writes() ? msg<"verdict_few_committed"> : msg<"verdict_few_granted">)(percent);
     }
-    if (verdict_.saturated) return msg<"verdict_saturated">();
+    if (verdict_.saturated)
+      return may_be_machine ? msg<"verdict_load_missed">() : msg<"verdict_saturated">();
     if (r_.writes.fell_behind) return msg<"verdict_commits_behind">();
     if (has_shut_out_client(r_)) return msg<"verdict_shut_out">();
     return std::nullopt;
@@ -406,6 +411,11 @@ bool has_shut_out_client(const stored::run_record& run) {
   const bool waited_throughout = f.grants_per_client_min == 0 && f.grants_per_client_max > 1 &&
                                  f.longest_wait_ns.value_or(0) / 1e9 >= run.run.window_s;
   return always_failed || was_passed_over || waited_throughout;
+}
+
+bool machine_may_limit_rate(const stored::run_record& run) {
+  const auto& range = run.verdict.noise;
+  return range && range->marks_tps && range->tps_gain > noise::reserved_tps_gain;
 }
 
 std::optional<double> share_granted_as_queue_grew(const stored::run_record& run) {

@@ -20,6 +20,9 @@ bool is_kept_with_run(const obligation& o);
 // Such a client finishes few attempts or none, so it barely lowers the success rate.
 bool has_shut_out_client(const stored::run_record& run);
 
+// Whether the TPS could be notably higher with a faster load generator on a quiet machine.
+bool machine_may_limit_rate(const stored::run_record& run);
+
 // The share of a constant rate that the lock granted within the window, if the successes rest on
 // attempts that queued beyond it. A longer run then has a lower success rate or a higher latency.
 std::optional<double> share_granted_as_queue_grew(const stored::run_record& run);

@@ -1,6 +1,7 @@
 #include "harness/measure/host/cpu_meter.hpp"
 
 #include <fmt/core.h>
+#include <sched.h>
 
 #include <algorithm>
 #include <utility>
@@ -14,6 +15,11 @@ namespace {
 
 // The waiting time of a process with more threads is estimated from about this many.
 constexpr int most_threads_read = 256;
+
+// Such a thread, like the one that writes the live page, waits for a core by its own choice.
+bool runs_only_when_idle(int tid, int pid) {
+  return sched_getscheduler(tid) == SCHED_IDLE && sched_getscheduler(pid) != SCHED_IDLE;
+}
 
 }  // namespace
 
@@ -77,7 +83,7 @@ cpu_meter::run_use cpu_meter::read_run() const {
       const auto times = parse_schedstat(readable_text(tasks / fmt::format("{}/schedstat", tid)));
       if (!times) continue;
       use.cpu_s += times->running_s;
-      use.threads[tid] = *times;
+      use.threads[tid] = {times->running_s, runs_only_when_idle(tid, pid) ? 0 : times->waiting_s};
     }
     // The sum of the threads is exact but lacks those that have ended. The total is rounded down to
     // ticks, which adds up to a large error for a server with a process for each connection.

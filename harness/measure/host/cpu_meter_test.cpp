@@ -3,9 +3,12 @@
 
 #include <fmt/core.h>
 #include <gtest/gtest.h>
+#include <sched.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <fstream>
+#include <thread>
 
 #include "harness/measure/host/run_processes.hpp"
 
@@ -93,6 +96,23 @@ TEST_F(fake_proc, a_node_has_the_cpu_time_of_its_children_and_not_that_of_lockma
   EXPECT_NEAR(used.nodes[0].core_wait_s, 0.07, 1e-9);
   remove("101");
   EXPECT_TRUE(meter.stop(time_point{} + std::chrono::seconds{2}, unused).nodes.empty());
+}
+
+TEST_F(fake_proc, a_thread_at_idle_priority_does_not_count_as_waiting_for_a_core) {
+  const auto waiting_cores = [this](int policy) {
+    self_measurement m;
+    std::jthread([&] {
+      const sched_param none{};
+      ASSERT_EQ(sched_setscheduler(0, policy, &none), 0);
+      const std::string times = fmt::format("{}/task/{}/schedstat", self, gettid());
+      process(self, "lockmark", 1, {.threads = 2});
+      write(times, "0 0 1\n");
+      m = one_second_of([&] { write(times, "0 900000000 1\n"); });
+    }).join();
+    return m.run_queue_cores.value_or(-1);
+  };
+  EXPECT_NEAR(waiting_cores(SCHED_OTHER), 0.9, 1e-9);
+  EXPECT_EQ(waiting_cores(SCHED_IDLE), 0);
 }
 
 TEST_F(fake_proc, a_run_with_its_own_server_does_not_adopt_others) {

@@ -16,8 +16,8 @@ constexpr double most_process_cpu = 0.8;
 constexpr double least_achieved = 0.99;
 // A machine on which something waits for a core so often is short of them.
 constexpr double much_waiting = 0.1;
-// The run competes with itself if this many of its threads wait for a core, on average.
-constexpr double queuing_threads = 0.5;
+// An open loop works like a closed one if this share of its attempts waited for a client.
+constexpr double queued_share_of_closed_loop = 0.9;
 // Stalls for this share of the time can bias samples or leave arrivals unserved.
 constexpr double notable_stalled_share = 0.01;
 // What waits for a client's process to read it counts as the pipe, whether the machine or the
@@ -42,7 +42,7 @@ bool frozen_for_good(const self_measurement& m) {
 
 // A faster load generator would get no more out of a saturated server.
 bool has_measured_server(const self_measurement& m) {
-  return m.closed_loop && m.server_saturated;
+  return m.server_saturated && (m.closed_loop || m.queued_share >= queued_share_of_closed_loop);
 }
 
 double share_lost_to_lag(const self_measurement& m) {
@@ -57,7 +57,8 @@ double share_lost_to_lag(const self_measurement& m) {
 // lacks the CPU time that lockmark uses. No thread lag shows that. A single client takes turns with
 // the server anyway.
 double share_lost_to_cores(const self_measurement& m) {
-  const bool is_crowded = fills_machine(m) && m.run_queue_cores.value_or(0) >= queuing_threads;
+  const bool is_crowded =
+      fills_machine(m) && m.run_queue_cores.value_or(0) >= noise::queuing_threads;
   if (!is_crowded || m.clients_per_worker <= 1 || m.process_cpu <= noise::small_lag_share) return 0;
   return noise::safety_factor * m.process_cpu;
 }

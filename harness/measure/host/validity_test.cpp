@@ -148,6 +148,9 @@ TEST_F(noisy_host, marks_what_the_wait_for_a_load_thread_changed) {
   EXPECT_TRUE(judged(false).range.marks_tps);
   m.server_saturated = true;
   EXPECT_FALSE(judged(false).bound);
+  EXPECT_TRUE(judged(true).bound);
+  m.queued_share = 1;
+  EXPECT_FALSE(judged(true).bound) << "every client of the open loop was waiting for the server";
 }
 
 TEST_F(noisy_host, is_blamed_for_the_lag_of_a_thread_that_it_stopped) {

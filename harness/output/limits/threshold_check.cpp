@@ -198,10 +198,11 @@ verdicts::obligation check_limit(const threshold& given, const report::recorded_
   if (const auto share = verdicts::share_granted_as_queue_grew(whole);
       share && worsens_with_the_queue(limit, f) &&
       (f.name != "success_rate" || limit.is_broken_by(*share))) {
-    return result(state::unknown,
-                  fmt::format("{} cannot be judged ({}), because the lock sustained only {} of the "
-                              "rate and its queue kept growing; lower the rate or run for longer",
-                              limit.name(), was, report::share_text(*share)));
+    return result(
+        state::unknown,
+        fmt::format("{} cannot be judged ({}), because only {} of the rate was "
+                    "sustained and the queue kept growing; lower the rate or run for longer",
+                    limit.name(), was, report::share_text(*share)));
   }
   if (f.name == "violations" && summary.untested) {
     return result(state::unknown,

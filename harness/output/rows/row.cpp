@@ -9,6 +9,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/messages/catalog_report.hpp"
 #include "harness/base/messages/catalog_verdict.hpp"
+#include "harness/base/noise_thresholds.hpp"
 #include "harness/output/rows/cause.hpp"
 #include "harness/output/rows/operations.hpp"
 #include "harness/output/text/text.hpp"
@@ -99,7 +100,6 @@ void read_progress_and_errors(const stored::verdict_section& verdict, row& r) {
 }
 
 utilization utilization_of(const stored::run_record& s) {
-  constexpr double queuing_threads = 0.5;
   const stored::bottleneck_section& shares = s.verdict.bottleneck;
   const stored::harness_section& own = s.harness;
   const double cores = std::max(1.0, static_cast<double>(s.provenance.host.cores));
@@ -112,7 +112,8 @@ utilization utilization_of(const stored::run_record& s) {
           .server_core_wait = s.server_cpu.core_wait_share,
           .load_thread = std::max(worker, own.proxies_share.value_or(0)),
           .machine_cpu = (own_cores + server_cores) / cores,
-          .scarce_cores = own.run_queue_cores.value_or(0) < queuing_threads ? 0 : own_cores / cores,
+          .scarce_cores =
+              own.run_queue_cores.value_or(0) < noise::queuing_threads ? 0 : own_cores / cores,
           .client_queues = shares.key_wait_share.value_or(0) + shares.pool_wait_share.value_or(0)};
 }
 

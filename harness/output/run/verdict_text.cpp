@@ -6,6 +6,7 @@
 #include <cmath>
 #include <ranges>
 
+#include "harness/analysis/verdict/run_ledger.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/output/output.hpp"
 #include "harness/output/rows/cause.hpp"
@@ -87,8 +88,8 @@ std::string figures_text(const recorded_run& run, const row& r) {
     return "limited by the load generator: actual performance is at least this good";
   std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
   if (run.verdict.saturated) {
-    text += r.bound && r.affected.throughput
-                ? "; saturated: the lock or this machine could not keep up"
+    text += verdicts::machine_may_limit_rate(run)
+                ? "; saturated: the lock or lockmark's machine could not keep up"
                 : "; saturated: the lock could not keep up";
   }
   if (r.bound) text += "; host noise may have made the marked values worse";
