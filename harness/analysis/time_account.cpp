@@ -330,7 +330,8 @@ class accountant {
       book_on_keys(*slow, slow->ns);
   }
 
-  // A larger pool does not help if the waiters for busy keys would fill that one too.
+  // A larger pool does not help if the waiters for busy keys would fill that one too, or if the
+  // requests already queue at the server.
   void book_pool() {
     if (waits_.pool_share() < notable_queue_share) return;
     const std::uint64_t size = r_.job.connections.pool_size;
@@ -348,6 +349,7 @@ class accountant {
     const bool is_full_of_waiters =
         r_.lock_has.has(feature::server_wait) &&
         (with_connection_ns > r_.sum_ns(series::hold) + all[waits::part::free] || is_key_full);
+    if (!is_full_of_waiters && calls_queue(r_, waits_)) return;
     const std::string key = waits_.hottest_key();
     book(is_full_of_waiters
              ? key_cause(msg<"bottleneck_waiters_in_pool">(key.empty() ? "busy keys" : key, size))

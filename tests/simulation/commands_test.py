@@ -85,6 +85,9 @@ class Causes(Commands):
     def test_a_planted_cause_is_named_and_its_advice_helps(self):
         self.play("cause", range(80))
 
+    def test_a_pool_is_not_blamed_for_a_queue_at_the_server(self):
+        self.play("pool_before_server", range(8))
+
     def test_a_dead_process_a_stop_or_a_bad_node_comes_before_its_effects(self):
         self.play("root_cause", range(56))
 

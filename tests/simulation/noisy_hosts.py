@@ -134,19 +134,22 @@ def play_shared_core(draw, seed, play):
 
 def play_busy_neighbor(draw, seed, play):
     """A starved machine has an overloaded server. Even seeds seldom need a core, so the server is
-    the limit. With odd ones, lockmark cannot tell which of the two is."""
+    the limit. With odd ones, the server would be twice as fast on a quiet machine."""
     service = draw.choice([0.0005, 0.002])
     lock = {**draw_lock(draw), "rtt": 0.0004, "service": service}
     load = {"clients": 32}
     if seed % 4 > 0:
-        load.update(loop="poisson", rate=f"{draw.uniform(0.7, 0.9) / service:.0f}/s")
+        load.update(loop="poisson", rate=f"{draw.uniform(0.55, 0.9) / service:.0f}/s")
     job = {"load": {"instances": 1, **load}, "keys": "uniform(100000)", "hold": "0s",
-           "warmup": "200ms", "stop": {"duration": "3s"}}
+           "warmup": "1s", "stop": {"duration": "3s"}}
     demand = draw.uniform(1, 2) if seed % 2 else draw.uniform(0.1, 0.4)
     host = {"starved": True, "demand_for_cores": demand}
     run = play(run_case(seed, job, lock, host)).saved("run.json")
     verdict, headline = run["verdict"], run["conclusion"]["headline"]
     problems = []
+    if seed % 2:
+        quiet = play(run_case(seed, job, {**lock, "service": service / 2}, {})).saved("run.json")
+        problems += check_ranges(run, quiet)
     if (verdict["bottleneck"]["kind"] == "load_generator") != bool(seed % 2):
         problems.append(f"cause: {verdict['bottleneck']['text']} at a demand of {demand:.2f} cores")
     if verdict["bottleneck"]["kind"] == "clients":

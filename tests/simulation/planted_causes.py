@@ -191,6 +191,21 @@ def play_root_cause(draw, seed, play):
     return [], []
 
 
+def play_pool_before_server(draw, seed, play):
+    """The server is saturated without using its CPU, so a larger pool would not help."""
+    service = draw.choice([0.001, 0.002])
+    lock = {**draw_lock(draw), "rtt": 0.0004, "service": service, "order": "poll"}
+    load = {"instances": 4, "clients": 32}
+    if seed % 2:
+        load.update(loop="poisson", rate=f"{0.7 / service:.0f}/s")
+    job = {"load": load, "keys": "uniform(100000)", "hold": "5ms",
+           "connections": f"pool({draw.choice([2, 4, 16])})", "stop": {"duration": "3s"}}
+    run = play(run_case(seed, job, lock, {})).saved("run.json")
+    if run["verdict"]["bottleneck"]["kind"] in ("pool", "clients"):
+        return [f"cause: the server is the limit, but {named_causes(run)}"], []
+    return [], []
+
+
 def named_causes(run):
     found = run["verdict"]["bottleneck"]
     return " | ".join(cause["text"] for cause in (found, found["second"], found["tail"]) if cause)

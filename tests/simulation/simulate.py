@@ -36,6 +36,7 @@ EXPERIMENTS = {"noisy_run": noisy_hosts.play_run, "noisy_gate": noisy_hosts.play
                "shared_core": noisy_hosts.play_shared_core,
                "busy_neighbor": noisy_hosts.play_busy_neighbor,
                "root_cause": planted_causes.play_root_cause,
+               "pool_before_server": planted_causes.play_pool_before_server,
                "peak": peaks.play_peak, "write": writes.play_run,
                "write_capacity": writes.play_capacity, "shape": load_shapes.play_shape,
                "steady": steady_state.play_short_run,

@@ -159,9 +159,11 @@ std::optional<message> explain_backlog(result& r) {
   if (r.job.sizes_clients && !is_stopped && r.self.queued_share >= tail_share &&
       r.sum_ns(series::queue_lag) >=
           (has_passed ? most_share : negligible_share) * r.totals.waited_ns()) {
-    v.reasons.insert(v.reasons.begin(), r.account.begins_with_interruption()
-                                            ? msg<"backlog_of_interruption">(share)
-                                            : msg<"chosen_clients">(r.job.clients_in_all(), share));
+    // The reason for an INVALID run stays first.
+    v.reasons.insert(v.valid ? v.reasons.begin() : v.reasons.end(),
+                     r.account.begins_with_interruption()
+                         ? msg<"backlog_of_interruption">(share)
+                         : msg<"chosen_clients">(r.job.clients_in_all(), share));
   } else if (!v.saturated && r.self.queued_share > 0) {
     v.reasons.push_back(msg<"waited_for_client">(share));
   }

@@ -20,15 +20,6 @@ cause too_few_clients(const result& r) {
   return client_cause(msg<"bottleneck_clients">(r.job.clients_in_all()));
 }
 
-// Something that lockmark cannot see makes the calls queue, even if the server's CPU is idle.
-bool calls_queue(const result& r, const wait_analysis& waits) {
-  const std::optional<double> lone_ns = waits.lone_acquire_ns();
-  const double usual_ns = std::min(waits.loaded_acquire_ns(), r.median_ns(series::service));
-  return lone_ns &&
-         usual_ns >= std::max(static_cast<double>(slow_call.count()), clear_factor * *lone_ns) &&
-         !is_limited_by_cores(r);
-}
-
 // A client that has waited since the warm-up has no attempt in the profile.
 std::size_t unserved_clients(const result& r) {
   constexpr std::uint64_t fewest_grants_each = 10;
@@ -81,6 +72,14 @@ std::optional<cause> shared_cpu(const result& r) {
 }
 
 }  // namespace
+
+bool calls_queue(const result& r, const wait_analysis& waits) {
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  const double usual_ns = std::min(waits.loaded_acquire_ns(), r.median_ns(series::service));
+  return lone_ns &&
+         usual_ns >= std::max(static_cast<double>(slow_call.count()), clear_factor * *lone_ns) &&
+         !is_limited_by_cores(r);
+}
 
 bool calls_slow_each_other(const wait_analysis& waits) {
   constexpr double tolerated_ratio = 1.5;

@@ -10,6 +10,10 @@ namespace lockmark::run {
 // Whether an acquire of a free key takes longer under this load than alone.
 bool calls_slow_each_other(const wait_analysis& waits);
 
+// Whether something that lockmark cannot see makes the calls queue, even if the server's CPU is
+// idle.
+bool calls_queue(const result& r, const wait_analysis& waits);
+
 // Whether the clients share keys, and each key admits a limited number of them.
 bool holders_take_turns(const result& r);
 

@@ -7,7 +7,6 @@
 #include "harness/analysis/verdict/saved.hpp"
 #include "harness/base/messages/catalog_safety.hpp"
 #include "harness/base/messages/catalog_verdict.hpp"
-#include "harness/base/noise_thresholds.hpp"
 
 namespace lockmark::verdicts {
 namespace {
@@ -415,7 +414,7 @@ bool has_shut_out_client(const stored::run_record& run) {
 
 bool machine_may_limit_rate(const stored::run_record& run) {
   const auto& range = run.verdict.noise;
-  return range && range->marks_tps && range->tps_gain > noise::reserved_tps_gain;
+  return range && range->marks_tps && range->changes_answer;
 }
 
 std::optional<double> share_granted_as_queue_grew(const stored::run_record& run) {

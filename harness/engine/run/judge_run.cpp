@@ -231,6 +231,15 @@ void limit_range_to_keys(result& r) {
   range.failed_share = std::min(range.failed_share, r.success_rate() * (most_gain - 1));
 }
 
+// For an open loop with a standing backlog: its arrivals over the attempts that ended meanwhile.
+std::optional<double> overload_of(const result& r) {
+  const tally& n = r.totals.counts;
+  if (r.paced || r.self.backlog_passed || r.self.queued_share < most_share || r.found.grants == 0)
+    return std::nullopt;
+  return quotient(n.due(), r.found.grants) *
+         quotient(n[counter::granted], std::max<std::uint64_t>(1, n.answered()));
+}
+
 noise::evidence noise_evidence_of(const result& r) {
   const auto mean_ns = [&r](series s) { return r.totals[s].empty() ? 0 : r.totals[s].mean_ns(); };
   const auto quantile_ns = [&r](series s, double q) {
@@ -255,7 +264,7 @@ noise::evidence noise_evidence_of(const result& r) {
   if (r.job.arrives_by_rate() && r.job.burst == 0) {
     const double turn_ns = hold_ns + quantile_ns(series::release, 0.5);
     host.utilization = std::max(
-        {busiest_key_share(r, turn_ns), server_cpu_share(r).value_or(0),
+        {busiest_key_share(r, turn_ns), server_cpu_share(r).value_or(0), overload_of(r).value_or(0),
          attempts_per_client * (turn_ns + quantile_ns(series::service, 0.1)) / host.window_ns});
   }
   if (r.job.clients_in_all() > 1 && !host.utilization) host.hold_ns = hold_ns;
@@ -274,6 +283,8 @@ noise::evidence noise_evidence_of(const result& r) {
       (2 * mean_ns(series::pipe));
   seen.fixed_cycle_share =
       std::clamp(1 - (attempts_per_client * variable_ns / host.window_ns), 0.0, 1.0);
+  // Even the fastest attempt may have waited in a backlog from the warm-up.
+  if (host.utilization && overload_of(r)) seen.delays_all_calls = true;
   return seen;
 }
 

@@ -81,7 +81,7 @@ std::string figures_text(const recorded_run& run, const row& r) {
   if (r.only_noise && r.verdict().is() == verdicts::grade::qualified) {
     return "INVALID for comparisons, but good enough for the limits: noise only adds latency";
   }
-  if (r.only_noise) return "INVALID: host noise distorted the timings";
+  if (r.only_noise) return "INVALID: delays outside the lock distorted the timings";
   if (!r.valid) return "INVALID: do not use these results";
   if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
   if (r.bound && r.affected.is_own_limit)
