@@ -216,7 +216,7 @@ class Batches(unittest.TestCase):
         self.assertNotIn("Zq77f", json.dumps(run) + self.errors)
 
     def test_gate_shows_the_line_of_an_exception(self):
-        job = ("one_client", "--candidate", "lease=20s")
+        job = ("one_client", *ENDLESS, "--candidate", "lease=20s")
         self.run_lock(*job, command="gate", acquire="int('many')")
         self.assert_shows_line_of("int('many')")
 
